@@ -291,7 +291,8 @@ case "$method $url" in
 *auth/tokens) if rm $host/busy 2>/dev/null; then printf 502; else printf 201; fi; exit ;;
 "GET "*os-services*) jq -c '{services: [.]}' $host/service 2>/dev/null || echo '{"services": []}' ;;
 "GET "*servers/detail*) cat $host/guests/* 2>/dev/null | jq -cs '{servers: .}' ;;
-"GET "*os-migrations*finished*) jq -Rcs '{migrations: (split("\\n") - [""] | map({instance_uuid: .}))}' $host/resized 2>/dev/null || echo '{"migrations": []}' ;;
+"GET "*VERIFY_RESIZE) cat $host/resized 2>/dev/null || echo '{"servers": []}' ;;
+"GET "*os-migrations*finished) echo '{"migrations": [{"instance_uuid": "d4"}, {"instance_uuid": "e5"}]}' ;;
 "GET "*os-migrations*) echo '{"migrations": [{"id": 7, "status": "'"$(cat $host/migration 2>/dev/null || echo completed)"'"}, {"id": 3, "status": "completed"}]}' ;;
 "GET "*agents*) echo '{"agents": [{"id": "g1"}, {"id": "g2"}]}' ;;
 "GET "*os-hypervisors*) echo '{"hypervisors": [{"id": "h20", "service": {"host": "cmp20"}}, {"id": "h2", "service": {"host": "cmp2"}}]}' ;;
@@ -378,7 +379,7 @@ serial("a guest that cannot move is named before anything is moved", async (t) =
     ["a1", "ACTIVE"],
     ["c3", "SUSPENDED"],
   ]);
-  r.write("host/resized", "d4\n");
+  r.write("host/resized", JSON.stringify({ servers: [{ id: "d4" }] }));
   t.regex(
     said(await r.apply(await drainStep(r))),
     /got c3 SUSPENDED none,d4 VERIFY_RESIZE none\. Fix: resume/,

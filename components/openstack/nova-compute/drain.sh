@@ -27,8 +27,11 @@ disable_service() { update "$(jq -nc --arg reason "$(param reason)" '{status: "d
 
 # resized: servers that left this host by a resize. Until somebody confirms it, their owner can send them back. Like `servers`.
 resized() {
+  local waiting
+  waiting=$(api "$compute/servers?all_tenants=1&status=VERIFY_RESIZE") || return 1
   api "$compute/os-migrations?source_compute=$STEP_HOST&status=finished" |
-    jq -r '.migrations[] | [.instance_uuid, "VERIFY_RESIZE", "none"] | @tsv'
+    jq -r --argjson waiting "$waiting" \
+      '.migrations[].instance_uuid | select(IN($waiting.servers[].id)) | [., "VERIFY_RESIZE", "none"] | @tsv'
 }
 
 # migration_ended SERVER: it is on another host, or Nova has given up. A server that was off has no task for a moment before it gets
