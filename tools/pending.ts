@@ -19,7 +19,11 @@ export interface Pending {
 interface State {
   readonly deployment?: {
     readonly pending_operations?: readonly Pending[];
-    readonly resources?: readonly { readonly urn: string; initErrors?: string[] }[];
+    readonly resources?: readonly {
+      readonly urn: string;
+      readonly id?: string;
+      initErrors?: string[];
+    }[];
   };
 }
 
@@ -28,6 +32,8 @@ function exported(stack: string): State {
 }
 
 const leftovers = (stack: string): string => path.join(cloudFolder(stack), "leftovers.json");
+const read = (file: string): Pending[] =>
+  fs.existsSync(file) ? (JSON.parse(fs.readFileSync(file, "utf8")) as Pending[]) : [];
 
 /** Note in the stack's state what is unfinished: also steps that failed, by their URNs. */
 export function noteUnfinished(stack: string, failed: readonly string[] = []): void {
@@ -36,12 +42,16 @@ export function noteUnfinished(stack: string, failed: readonly string[] = []): v
   if (pending.length + failed.length === 0) return;
   const cut = pending.filter(({ type }) => type === "updating").map(({ resource }) => resource.urn);
   runAgain(state, [...failed, ...cut]);
-  // Secrets are encrypted in it. This forgets what is pending, and fails while another `up` runs.
-  pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
   const made = pending.filter(
     ({ type, resource }) => type === "creating" && resource.type in FINDERS,
   );
-  if (made.length > 0) fs.writeFileSync(leftovers(stack), JSON.stringify(made), { mode: 0o600 });
+  if (made.length > 0) {
+    const file = leftovers(stack);
+    fs.writeFileSync(`${file}.new`, JSON.stringify([...read(file), ...made]), { mode: 0o600 });
+    fs.renameSync(`${file}.new`, file);
+  }
+  // Secrets are encrypted in it. This forgets what is pending, and fails while another `up` runs.
+  pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
 }
 
 /**
@@ -110,12 +120,8 @@ export function matching(list: readonly Json[], inputs: Json, like: Required<Fin
 export async function removeLeftovers(stack: string): Promise<void> {
   const file = leftovers(stack);
   if (!fs.existsSync(file)) return;
-  // What an `up` has made since then is its own.
-  const owned = new Set(exported(stack).deployment?.resources?.map(({ urn }) => urn));
-  const made = JSON.parse(fs.readFileSync(file, "utf8")) as Pending[];
-  const left = made.filter(({ resource }) => !owned.has(resource.urn));
   try {
-    if (left.length > 0) await removeFromCloud(stack, left);
+    await removeFromCloud(stack, read(file));
     fs.rmSync(file);
   } catch (error) {
     // This `up` may be what repairs the API.
@@ -132,10 +138,12 @@ async function removeFromCloud(stack: string, pending: readonly Pending[]): Prom
     secrets?.["keystone-admin"] ?? plainSecrets(cloud, seed).get("keystone-admin") ?? "";
   const admin = { adminPassword, authUrl: keystoneUrl(cloud, "public") };
   const api = await eventually("a token", 120, () => OpenStack.admin(admin));
+  // What an `up` has made since then stays.
+  const owned = new Set<unknown>(exported(stack).deployment?.resources?.map(({ id }) => id));
   for (const { resource } of pending) {
     const [service, list, key, like = { name: "name" }] = FINDERS[resource.type] as Finder;
     const found = matching(await api.get<Json[]>(service, list, key), resource.inputs, like);
-    for (const each of found) {
+    for (const each of found.filter(({ id }) => !owned.has(id))) {
       await api.remove(service, `${list}/${String(each.id)}`);
       console.log(`removed ${String(resource.urn.split("::").pop())}, left by an interrupted run`);
     }
