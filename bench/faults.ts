@@ -43,18 +43,23 @@ type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
 interface Fault {
   readonly name: string;
   readonly heals: string;
-  /** Default: the controller with the public VIP. `gateway` is the one that the server's packets take. */
-  readonly on?: "compute" | "gateway";
+  /** Default: the controller with the public VIP. `gateway` is the one that the server's packets take, `writer` the database's. */
+  readonly on?: "compute" | "gateway" | "writer";
+  /** How long it is watched, if WINDOW_SECONDS are too few. */
+  readonly seconds?: number;
+  /** Before the first round, and after the last. */
+  readonly setUp?: Action;
+  readonly tearDown?: Action;
   readonly inject: Action;
   /** In place of what didn't heal. */
   readonly undo?: Action;
   /** The fault stays until a person repairs the hardware: only what users notice counts. */
-  readonly isHardware?: true;
+  readonly isHardware?: boolean;
 }
 
 const FENCED = "fencing restarts the host";
 const EVACUATED = "its servers start on other hosts";
-const WINDOW_MS = 30_000;
+const WINDOW_SECONDS = 30;
 const HEALTHY_SECONDS = 180;
 
 const shell =
@@ -116,6 +121,16 @@ const bmc =
   (lab, { bmc }) =>
     ip(lab, `address ${change} ${bmc!.address}/32 dev br-mgmt`);
 
+const disk =
+  (verb: string): Action =>
+  ({ stack }, { name }) =>
+    run("bench/disk.sh", [stack, name, verb], 300);
+
+const onControllers =
+  (action: Action): Action =>
+  (lab) =>
+    Promise.all(hostsWith(lab.cloud, "controller").map((host) => action(lab, host)));
+
 interface LabHost {
   readonly name: string;
   readonly nics: readonly { readonly name: string; readonly peer: string }[];
@@ -159,9 +174,32 @@ async function faults(lab: Lab): Promise<Fault[]> {
     ...(on ? { on } : {}),
     inject: (lab, { name }) => power(lab, "off", name),
   });
+  const managementGap: Action = async (lab) => {
+    await link(lab, controllers, [NICS.management], "down");
+    await sleep(4000);
+    await link(lab, controllers, [NICS.management], "up");
+  };
+  const computeCable = (network: NetworkName, heals: string): Fault => ({
+    ...cable(network),
+    name: `the ${network} cable of a compute host is pulled`,
+    heals,
+    on: "compute",
+  });
   return [
     powerLoss(),
     powerLoss("compute"),
+    {
+      name: "all controllers lose power at once",
+      heals: "Pacemaker starts the newest copy of the database",
+      seconds: 300,
+      inject: async (lab, host) => {
+        await onControllers((lab, { name }) => power(lab, "off", name))(lab, host);
+        await onControllers((lab, { name }) => power(lab, "on", name))(lab, host);
+      },
+    },
+    computeCable("management", "its servers keep running"),
+    { ...computeCable("storage", EVACUATED), seconds: 90, isHardware: false },
+    computeCable("tunnel", "**a person** drains the host"),
     {
       name: "all cables of a compute host are pulled",
       heals: EVACUATED,
@@ -195,11 +233,17 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "the management network of all controllers is gone for 4 s",
       heals: "not needed",
-      inject: async (lab) => {
-        await link(lab, controllers, [NICS.management], "down");
-        await sleep(4000);
-        await link(lab, controllers, [NICS.management], "up");
+      inject: managementGap,
+    },
+    {
+      name: "the management network of all controllers is gone for 4 s, and no BMC answers",
+      heals: "not needed",
+      inject: async (lab, host) => {
+        await onControllers(bmc("delete"))(lab, host);
+        await managementGap(lab, host);
       },
+      undo: onControllers(bmc("add")),
+      isHardware: true,
     },
     {
       name: "another machine takes the address of the public VIP",
@@ -228,6 +272,27 @@ async function faults(lab: Lab): Promise<Fault[]> {
               add rule inet loss in iifname ${NICS.management} numgen random mod 20 0 drop'`,
       ),
       undo: shell("nft delete table inet loss"),
+      isHardware: true,
+    },
+    {
+      // Packets wait in a queue. Not every kernel has netem, which would delay them by a fixed time.
+      name: "the management network of a controller slows to 2 Mbit/s, with up to 200 ms of delay",
+      heals: "not needed",
+      inject: shell(
+        `tc qdisc add dev ${NICS.management} root tbf rate 2mbit burst 4k latency 200ms`,
+      ),
+      undo: shell(`tc qdisc delete dev ${NICS.management} root`),
+      isHardware: true,
+    },
+    {
+      name: "the disk of the controller that writes to the database is full",
+      heals: "the others take over",
+      on: "writer",
+      seconds: 90,
+      setUp: disk("own"),
+      tearDown: disk("shared"),
+      inject: disk("fill"),
+      undo: disk("free"),
       isHardware: true,
     },
     {
@@ -288,18 +353,38 @@ async function main(): Promise<void> {
     await writes.start();
     for (const fault of chosen) {
       const rounds: Round[] = [];
-      while (rounds.length < Number(option("rounds", "1"))) {
-        await moveTo(hit!, lab, servers, pinged);
-        await eventually("a processor with time to spare", 300, () => Promise.resolve(isCalm()));
-        const round = await measure(lab, fault, pinged, writes);
-        rounds.push(round);
-        console.error(`  round ${rounds.length}: ${summary(fault, [round]).slice(1).join(" | ")}`);
+      await prepare(lab, fault, fault.setUp);
+      try {
+        while (rounds.length < Number(option("rounds", "1"))) {
+          await moveTo(hit!, lab, servers, pinged);
+          await eventually("a processor with time to spare", 300, () => Promise.resolve(isCalm()));
+          const round = await measure(lab, fault, pinged, writes);
+          rounds.push(round);
+          console.error(
+            `  round ${rounds.length}: ${summary(fault, [round]).slice(1).join(" | ")}`,
+          );
+        }
+      } finally {
+        await prepare(lab, fault, fault.tearDown);
       }
       const row = summary(fault, rounds);
       table.row(...row);
       if (option("write", "") === "true") write(row);
     }
   });
+}
+
+async function prepare(lab: Lab, fault: Fault, action?: Action): Promise<void> {
+  if (!action) return;
+  await action(lab, await victim(lab, fault));
+  await untilHealthy(lab, 600);
+}
+
+async function victim(lab: Lab, { on }: Fault): Promise<HostConfig> {
+  if (on === "compute") return hostsWith(lab.cloud, "compute")[0]!;
+  if (on === "writer") return hostsWith(lab.cloud, "controller")[0]!;
+  const name = await (on === "gateway" ? gateway(lab) : vipHolder(lab));
+  return lab.cloud.hosts.find((host) => host.name === name)!;
 }
 
 /** The checks of the last round keep a small machine busy for a while. */
@@ -337,9 +422,11 @@ class VolumeClient {
     await this.ssh(`sudo sh -c '${loop}' >/dev/null 2>&1 &`);
   }
 
-  /** The longest time in milliseconds between two writes since the last call. */
+  /** The longest time in milliseconds without a write since the last call. */
   async longestGap(): Promise<number> {
-    const noted = await this.ssh("cat /tmp/writes; sudo truncate -s 0 /tmp/writes");
+    const noted = await this.ssh(
+      `cat /tmp/writes; cut -d" " -f1 /proc/uptime | sudo tee /tmp/writes`,
+    );
     const times = noted.trim().split("\n").map(Number);
     return Math.max(...times.map((time, i) => time - (times[i - 1] ?? time))) * 1000;
   }
@@ -350,11 +437,11 @@ class VolumeClient {
 }
 
 /** Messages of a host that no fault hits. @returns The longest time without one, and how many were lost. */
-async function messages(lab: Lab): Promise<{ gap: number; lost: number }> {
+async function messages(lab: Lab, window: number): Promise<{ gap: number; lost: number }> {
   const host = hostsWith(lab.cloud, "compute")[1]!;
   const input = fs.readFileSync(path.join(ROOT, "bench/messages.py"), "utf8");
-  const command = `python3 - ${WINDOW_MS / 1000}`;
-  const answer = await onHost(lab.stack, host, command, { input, limitSeconds: 120 });
+  const command = `python3 - ${window}`;
+  const answer = await onHost(lab.stack, host, command, { input, limitSeconds: window + 90 });
   const [gap, lost] = answer.split(" ").map(Number);
   return { gap: gap! * 1000, lost: lost! };
 }
@@ -366,17 +453,15 @@ async function measure(
   volume: VolumeClient,
 ): Promise<Round> {
   const isCompute = fault.on === "compute";
-  const victim = isCompute
-    ? hostsWith(lab.cloud, "compute")[0]!.name
-    : await (fault.on === "gateway" ? gateway(lab) : vipHolder(lab));
-  const host = lab.cloud.hosts.find(({ name }) => name === victim)!;
+  const host = await victim(lab, fault);
+  const window = fault.seconds ?? WINDOW_SECONDS;
   const api = await OpenStack.admin(lab.outputs);
   const writes = new WriteClient(api, `fault-${randomBytes(4).toString("hex")}`);
   const pings = new Pinger(server.floating);
   const clients = new Map([...(await apiClients(lab)), ["writes", writes] as const]);
   await volume.longestGap();
   for (const client of [...clients.values(), pings]) client.start();
-  const sent = messages(lab);
+  const sent = messages(lab, window);
   // Until it is awaited below.
   sent.catch(() => undefined);
   await sleep(3000);
@@ -386,7 +471,7 @@ async function measure(
   const looks =
     isCompute && setInterval(() => void hostsOf(server).then((count) => counts.push(count)), 2000);
   await fault.inject(lab, host);
-  await sleep(event + WINDOW_MS - Date.now());
+  await sleep(event + window * 1000 - Date.now());
   const until = Date.now();
   await Promise.all([...clients.values()].map((client) => client.stop()));
   if (fault.isHardware) await fault.undo?.(lab, host);

@@ -88,6 +88,7 @@ interface Request {
   readonly body?: string;
   /** The status of a good answer. */
   readonly good: number;
+  readonly onGood?: () => void;
 }
 
 const INTERVAL_MS = 500;
@@ -114,11 +115,12 @@ class HttpClient {
 
   private ask(): Promise<Sample> {
     const start = Date.now();
-    const { url, method, headers, body, good } =
+    const { url, method, headers, body, good, onGood } =
       typeof this.request === "function" ? this.request() : this.request;
     return new Promise((resolve) => {
       const done = (ok: boolean, detail: string): void => {
         clearTimeout(limit);
+        if (ok) onGood?.();
         resolve({ start, end: Date.now(), ok, detail });
       };
       const failed = (error: Error): void => {
@@ -167,16 +169,26 @@ export class ListClient extends HttpClient {
 
 /** Writes to the database, by new regions in Keystone's list, and knows which were confirmed. */
 export class WriteClient extends HttpClient {
+  private readonly confirmed: string[] = [];
+
   constructor(
     private readonly api: OpenStack,
     private readonly prefix: string,
   ) {
     let count = 0;
     super(() => {
-      const body = JSON.stringify({ region: { id: `${prefix}-${count++}` } });
+      const id = `${prefix}-${count++}`;
+      const body = JSON.stringify({ region: { id } });
       const headers = { "content-type": "application/json", "x-auth-token": api.header };
       const url = `${api.endpoint("identity")}/regions`;
-      return { url, method: "POST", headers, body, good: 201 };
+      return {
+        url,
+        method: "POST",
+        headers,
+        body,
+        good: 201,
+        onGood: () => this.confirmed.push(id),
+      };
     }, 5000);
   }
 
@@ -185,7 +197,7 @@ export class WriteClient extends HttpClient {
     const regions = await this.api.get<{ id: string }[]>("identity", "/regions", "regions");
     const found = regions.filter(({ id }) => id.startsWith(this.prefix));
     await Promise.allSettled(found.map(({ id }) => this.api.remove("identity", `/regions/${id}`)));
-    return Math.max(0, this.samples.filter(({ ok }) => ok).length - found.length);
+    return this.confirmed.filter((each) => !found.some(({ id }) => id === each)).length;
   }
 }
 

@@ -12,8 +12,9 @@ import kombu
 
 with open("/etc/nova/nova.conf", encoding="utf-8") as file:
     NODES = re.search(r"^transport_url = rabbit://(.*)/", file.read(), re.M)[1].split(",")
+SECONDS = float(sys.argv[1])
 # It expires by itself: a node that just left would hold up its deletion.
-QUEUE = kombu.Queue(f"bench-{time.time():.0f}", durable=True, expires=300, queue_arguments={"x-queue-type": "quorum"})
+QUEUE = kombu.Queue(f"bench-{time.time():.0f}", durable=True, expires=SECONDS + 300, queue_arguments={"x-queue-type": "quorum"})
 
 
 def connected(work, end):
@@ -47,10 +48,10 @@ def receive(connection):
     return True
 
 
-END = time.monotonic() + float(sys.argv[1])
+END = time.monotonic() + SECONDS
 confirmed, received = [time.monotonic()], set()
 connected(send, END)
 if not connected(receive, END + 60):
     sys.exit("RabbitMQ gives no messages")
 times = [*confirmed, END]
-print(f"{max(b - a for a, b in zip(times, times[1:])):.1f} {len(confirmed) - 1 - len(received)}")
+print(f"{max(b - a for a, b in zip(times, times[1:])):.1f} {len(set(range(1, len(confirmed))) - received)}")
