@@ -34,7 +34,11 @@ export const keystone: Service = {
   why: "stateless: its data is in the database, and all controllers have the same Fernet keys",
   whenItDies: "HAProxy uses the others after haproxy.fall failed checks. systemd restarts it",
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
-  packages: ["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],
+  packages: [
+    ...["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],
+    // For all services with a database: the compiled half of SQLAlchemy, which Debian only recommends.
+    "python3-sqlalchemy-ext",
+  ],
   units: ["keystone.service"],
   ports: [tcp(PORT, "Identity API")],
   frontends: [

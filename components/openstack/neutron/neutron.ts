@@ -64,6 +64,8 @@ export const neutron: Service = apiService({
       global_physnet_mtu: Math.max(cloud.networks.external.mtu, cloud.networks.tunnel.mtu),
       // OVN has no agents that would ask Neutron.
       rpc_workers: 0,
+      // A server starts when Nova hears that its port is up. The default pauses for 2 s after each message.
+      send_events_interval: 0,
       service_plugins: "ovn-router",
       transport_url: transportUrl(cloud),
     },
