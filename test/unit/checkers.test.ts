@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
 import { COMMON_NAMESPACES } from "../../components/options";
 import { development, five, type SnapshotCloud } from "./support/clouds";
@@ -110,6 +111,32 @@ for (const place of [...HOSTS, ...COMPUTES]) {
     },
   );
 }
+
+checked("a database of OVN loses what follows a gap in its log, and nothing else", (t) => {
+  const { image } = subjectOf(HOSTS[0]!);
+  const repair = "/usr/local/lib/openstack-ha/ovn-repair.sh /tmp/gap.db";
+  t.is(image.must(`${repair} true`), "", "without a file");
+  image.must(
+    "ovsdb-tool create-cluster /tmp/gap.db /usr/share/ovn/ovn-nb.ovsschema tcp:127.0.0.1:1",
+  );
+  const append = (record: object): void => {
+    const text = `${JSON.stringify(record)}\n`;
+    const hash = createHash("sha1").update(text).digest("hex");
+    image.must("cat >>/tmp/gap.db", `OVSDB CLUSTER ${text.length} ${hash}\n${text}`);
+  };
+  append({ index: 2, term: 1 });
+  const good = image.read("/tmp/gap.db");
+  t.is(image.must(`${repair} true`), "");
+  for (const afterGap of [{ commit_index: 3 }, { index: 4, term: 1 }]) {
+    append(afterGap);
+    const damaged = image.read("/tmp/gap.db");
+    t.is(image.run(`${repair} false`).status, 1, "without a leader");
+    t.is(image.read("/tmp/gap.db"), damaged);
+    t.regex(image.must(`${repair} true`), /removed all from record 2 on/);
+    t.is(image.read("/tmp/gap.db"), good);
+    t.is(image.read("/tmp/gap.db.damaged"), damaged);
+  }
+});
 
 // ---- A file and its daemon --------------------------------------------------------------------------------------
 

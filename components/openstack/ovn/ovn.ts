@@ -1,5 +1,5 @@
 import { type Cloud, hostsWith, otherControllers } from "../../../config";
-import { type Check, sortedJson, withParams } from "../../document";
+import { type Check, scriptFile, sortedJson, withParams } from "../../document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines } from "../../render";
 import { type Service, type ServiceFiles, tcp } from "../../service";
@@ -7,6 +7,7 @@ import { type Service, type ServiceFiles, tcp } from "../../service";
 /** Ports of OVN's two databases, for clients and among themselves. */
 const DATABASES = { nb: { port: 6641, raft: 6643 }, sb: { port: 6642, raft: 6644 } } as const;
 const UNITS = ["ovn-northd", "ovn-ovsdb-server-nb", "ovn-ovsdb-server-sb"] as const;
+const REPAIR = "/usr/local/lib/openstack-ha/ovn-repair.sh";
 
 /** Both databases have a leader and this host is a member; northd works or waits for its turn. */
 const check: Check = () => ({
@@ -41,6 +42,7 @@ export const ovn: Service = {
         "/etc/ovn/ovsdb-*",
         "/etc/systemd/system/ovn-northd.service.d/*",
         "/etc/systemd/system/ovn-ovsdb-server-*",
+        REPAIR,
       ],
       how: "restarts",
       what: "OVN's databases and northd",
@@ -87,6 +89,14 @@ export function ovnDatabase(cloud: Cloud, name: keyof typeof DATABASES): string 
     .join(",");
 }
 
+function askLeader(cloud: Cloud, db: keyof typeof DATABASES): string {
+  return `ovn-${db}ctl --db=${ovnDatabase(cloud, db)} --leader-only --timeout=10 get-connection`;
+}
+
+function fileOf(db: string): string {
+  return `/var/lib/ovn/ovn${db}_db.db`;
+}
+
 function configOf(db: string): string {
   return `/etc/ovn/ovsdb-${db}.json`;
 }
@@ -110,13 +120,14 @@ function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Service
     `--ovn-northd-${db}-db=${ovnDatabase(cloud, db as keyof typeof DATABASES)}`,
   ]);
   return {
+    [REPAIR]: { content: scriptFile("ovn/repair.sh"), mode: "0755" },
     "/etc/default/ovn-central": { content: lines(`OVN_CTL_OPTS="${options.join(" ")}"`) },
     ...Object.fromEntries(
       Object.entries(DATABASES).map(([db, { port }]) => [
         configOf(db),
         {
           content: sortedJson({
-            databases: { [`/var/lib/ovn/ovn${db}_db.db`]: {} },
+            databases: { [fileOf(db)]: {} },
             remotes: {
               [`ptcp:${port}:${management}`]: { "inactivity-probe": probeMs(cloud) },
               [`punix:/run/ovn/ovn${db}_db.sock`]: {},
@@ -135,6 +146,12 @@ function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Service
             "[Service]",
             "Restart=always",
             "RestartSec=1",
+            ...Object.keys(DATABASES)
+              .filter((db) => unit.endsWith(db))
+              .map(
+                (db) =>
+                  `ExecStartPre=${REPAIR} ${fileOf(db)} ${askLeader(cloud, db as keyof typeof DATABASES)}`,
+              ),
           ),
         },
       ]),
