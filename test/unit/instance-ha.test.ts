@@ -13,7 +13,8 @@ const PROGRAM = path.join(__dirname, "../../components/openstack/instance-ha/ins
 const HOSTS = ["cmp1", "cmp2", "cmp3", "cmp4", "cmp5"];
 const PROGRAMS = {
   crm_node: "echo 1",
-  fping: 'for address; do [ ! -e "$FOLDER/silent/$address" ] || echo "$address"; done',
+  fping:
+    'for address; do if [ -e "$FOLDER/silent/$address" ] || [ -e "$FOLDER/silent/${address%.storage}" ]; then echo "$address"; fi; done; echo "$*" >>"$FOLDER/pings"',
   ip: '[ ! -e "$FOLDER/vip" ] || echo address',
   // A host that is switched on answers again.
   bmc: `while IFS= read -r line; do export "\${line?}"; done
@@ -38,11 +39,18 @@ class Cloud {
     for (const [server, host] of Object.entries(servers)) this.write(`servers/${server}`, host);
     const fence = (host: string) => ({ agent: this.at("bin/bmc"), parameters: { host } });
     const hosts = Object.fromEntries(
-      HOSTS.map((host) => [host, { addresses: [host], fence: fence(host) }] as const),
+      HOSTS.map((host) => {
+        const storage = `${host}.storage`;
+        return [host, { addresses: [host, storage], fence: fence(host), storage }] as const;
+      }),
     );
-    this.write("config", JSON.stringify({ cloud: {}, hosts, vip: "vip" }));
+    this.write(
+      "config",
+      JSON.stringify({ cloud: {}, hosts, monitors: ["mon1", "mon2", "mon3"], vip: "vip" }),
+    );
     this.write("vip");
     this.program = spawn("python3", [PROGRAM, this.at("config")], {
+      detached: true,
       env: {
         FOLDER: this.folder,
         HOSTS: HOSTS.join(" "),
@@ -54,7 +62,8 @@ class Cloud {
     });
     this.program.stdout!.setEncoding("utf8").on("data", (text: string) => (this.said += text));
     t.teardown(() => {
-      this.program.kill("SIGKILL");
+      // With its programs, which write to the folder.
+      process.kill(-this.program.pid!, "SIGKILL");
       fs.rmSync(this.folder, { recursive: true });
     });
   }
@@ -71,6 +80,12 @@ class Cloud {
     return fs.readFileSync(this.at(name), "utf8").trim();
   }
 
+  /** Until the program has pinged the hosts so many times more. */
+  async looks(count: number): Promise<void> {
+    this.write("pings");
+    await until(`${count} looks`, () => this.read("pings").split("cmp5.storage").length > count);
+  }
+
   /** Until a file has that text. */
   async becomes(name: string, text: string): Promise<void> {
     await until(`${name}: ${text}`, () => this.read(name) === text);
@@ -78,7 +93,7 @@ class Cloud {
 }
 
 async function until(what: string, is: () => boolean): Promise<void> {
-  await eventually(what, 60, () => Promise.resolve(is() || undefined), 100);
+  await eventually(what, 120, () => Promise.resolve(is() || undefined), 100);
 }
 
 test("of two dead hosts none gets the other's servers, and both are switched on again", async (t) => {
@@ -102,6 +117,30 @@ test("a host that this controller doesn't reach, but that reports to Nova, is le
   fs.rmSync(cloud.at("reports/cmp1"));
   await cloud.becomes("servers/one", "cmp2");
 });
+
+test("a host without the storage network is evacuated once, and gets no servers until it has the network", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["reports/cmp1", "silent/cmp1.storage", "silent/mon1"]) cloud.write(file);
+  await cloud.becomes("servers/one", "cmp2");
+  await cloud.becomes("power/cmp1", "on");
+  await cloud.looks(5);
+  t.is(cloud.said.match(/switched off/g)?.length, 1);
+  t.notRegex(cloud.said, /in service again/);
+  fs.rmSync(cloud.at("silent/cmp1.storage"));
+  await until("cmp1 in service", () => cloud.said.includes("cmp1: in service again"));
+});
+
+for (const [what, silent] of Object.entries({
+  "most Ceph monitors are": ["mon1", "mon2"],
+  "another host is": ["cmp2.storage"],
+}))
+  test(`a host without the storage network is left alone if ${what} silent there too`, async (t) => {
+    const cloud = new Cloud(t, { one: "cmp1" });
+    for (const address of [...silent, "cmp1.storage"]) cloud.write(`silent/${address}`);
+    await cloud.looks(35);
+    t.is(cloud.said, "");
+    t.is(cloud.read("servers/one"), "cmp1");
+  });
 
 test("a BMC that doesn't answer holds up no other host's servers", async (t) => {
   const cloud = new Cloud(t, { one: "cmp1", two: "cmp2" });

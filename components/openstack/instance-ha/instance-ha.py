@@ -7,6 +7,8 @@ It runs on every controller and works on the one that has the internal VIP. A co
 off through its BMC. Nova then evacuates its servers, and the host is switched on again. Nova remembers how far that is: the reason why the
 host's service is disabled. Hosts that a person has disabled are left alone, and so are servers with the metadata HA_Enabled=False, as in
 Masakari.
+
+A host that has lost only the storage network counts as dead after a minute: its servers can't use their disks.
 """
 
 import concurrent.futures
@@ -18,6 +20,7 @@ import time
 
 # Looks without an answer, one in two seconds, after which a host counts as dead.
 LOOKS = 4
+STORAGE_LOOKS = 30
 # Looks that a host gets to boot after a power cut of all: up to 20 minutes.
 BOOT_LOOKS = 600
 # So many hosts are evacuated at the same time.
@@ -33,12 +36,9 @@ def log(text):
     print(text, flush=True)
 
 
-def silent(hosts):
-    """Those that answer on none of their addresses."""
-    addresses = [address for host in hosts.values() for address in host["addresses"]]
+def silent(addresses):
     done = subprocess.run(["fping", "-u", "-r", "1", "-t", "400", *addresses], capture_output=True, text=True, check=False, timeout=30)
-    unreachable = set(done.stdout.split())
-    return {name for name, host in hosts.items() if unreachable.issuperset(host["addresses"])}
+    return set(done.stdout.split())
 
 
 def has_address(address):
@@ -114,7 +114,8 @@ class Nova:
                     answer = self.compute.post(f"/servers/{server.id}/action", json={"evacuate": {}})
                     if answer.status_code != 200:
                         log(f"{host}: server {server.id}: {answer.text[:200]}")
-            time.sleep(1)
+            # Each look costs Nova and Neutron a second on a small machine, and the servers start meanwhile.
+            time.sleep(3)
         log(f"{host}: {len(left)} servers are still there after {SERVER_SECONDS} s: {', '.join(server.id for server in left[:5])}")
         for server in left:
             # Nova starts no server in ERROR when the host is back.
@@ -122,11 +123,11 @@ class Nova:
                 self.compute.post(f"/servers/{server.id}/action", json={"os-resetState": {"state": "active"}})
 
 
-def rescue(nova, name, host, service, vip):
+def rescue(nova, name, host, addresses, service, vip):
     # Nova may have taken minutes to answer, and the host may be back.
-    if name not in silent({name: host}) or not power(name, host, "off"):
+    if silent(addresses) != addresses or not power(name, host, "off"):
         return
-    log(f"{name}: dead, switched off")
+    log(f"{name}: no answer from {', '.join(sorted(addresses))}, switched off")
     nova.evacuate(name, vip)
     # The controller that has the VIP now goes on. If the BMC fails, the next look tries again.
     if has_address(vip) and power(name, host, "on"):
@@ -156,6 +157,7 @@ class Watch:
         self.cloud = cloud
         self.vip = vip
         self.looks = {}
+        self.storage_looks = {}
         self.reports = {}
         self.asked = 0.0
 
@@ -164,8 +166,18 @@ class Watch:
         # After a power cut it answers minutes later than this begins to look.
         return Nova(self.cloud)
 
-    def look(self, hosts):
-        gone = silent(hosts)
+    def without_disks(self, cut, gone, monitors):
+        """The host that has long been silent only on the storage network. If others or Ceph are silent too, the network is at fault."""
+        sure = len(cut) == 1 and not gone and len(silent(monitors)) < len(monitors) / 2
+        self.storage_looks = {name: self.storage_looks.get(name, 0) + 1 for name in cut if sure}
+        return {name for name, count in self.storage_looks.items() if count >= STORAGE_LOOKS}
+
+    def look(self, hosts, monitors):
+        unreachable = silent([address for host in hosts.values() for address in host["addresses"]])
+        gone = {name for name, host in hosts.items() if unreachable.issuperset(host["addresses"])}
+        cut = {name for name, host in hosts.items() if host["storage"] in unreachable}
+        diskless = self.without_disks(cut, gone, monitors)
+        lost = gone | diskless
         self.looks = {name: self.looks.get(name, 0) + 1 if name in gone else 0 for name in hosts}
         # So many at once: the fault is more likely here or in the network, or they all lost power.
         many = len(gone) > max(1, len(hosts) // 2)
@@ -174,7 +186,7 @@ class Watch:
         for name in [name for name, each in self.rescues.items() if each.done()]:
             if error := self.rescues.pop(name).exception():
                 log(f"{name}: {type(error).__name__}: {error}")
-        dead = [name for name, count in self.looks.items() if count >= LOOKS and name not in self.rescues]
+        dead = [name for name, count in self.looks.items() if (count >= LOOKS or name in diskless) and name not in self.rescues]
         new = [name for name, count in self.looks.items() if count == 1]
         if not dead and not new and time.monotonic() < self.asked + 10:
             return
@@ -182,7 +194,7 @@ class Watch:
         services = {name: service for name, service in self.nova.services().items() if name in hosts}
         self.reports.update({name: services[name].updated_at for name in new if name in services})
         for name, service in services.items():
-            if name not in gone and name not in self.rescues and service.disabled_reason in (EVACUATING, EVACUATED):
+            if name not in cut and name not in self.rescues and service.disabled_reason in (EVACUATING, EVACUATED):
                 bring_back(self.nova, name, service)
         if many:
             log(f"{len(gone)} of {len(hosts)} compute hosts don't answer: nothing is done")
@@ -191,19 +203,20 @@ class Watch:
         for name in [name for name in dead if name in services and in_service(services[name])]:
             report = services[name].updated_at
             # To disable a service counts as a report.
-            if report == self.reports.get(name) or services[name].disabled_reason == EVACUATING:
+            if name in diskless or report == self.reports.get(name) or services[name].disabled_reason == EVACUATING:
                 left.append(name)
             else:
                 log(f"{name} doesn't answer here, but has just reported to Nova: nothing is done")
                 self.looks[name], self.reports[name] = 1, report
-        room = [name for name, service in services.items() if name not in gone and service.status == "enabled" and service.state == "up"]
+        room = [name for name, service in services.items() if name not in lost and service.status == "enabled" and service.state == "up"]
         if left and room and quorate():
             # Nova takes a silent host for alive for a minute, and would start servers there. `bring_back` ends this.
-            for name in gone.intersection(services):
+            for name in lost.intersection(services):
                 if in_service(services[name]):
                     self.nova.put(services[name], status="disabled", disabled_reason=EVACUATING, forced_down=True)
             for name in left:
-                self.rescues[name] = self.pool.submit(rescue, self.nova, name, hosts[name], services[name], self.vip)
+                addresses = unreachable.intersection(hosts[name]["addresses"])
+                self.rescues[name] = self.pool.submit(rescue, self.nova, name, hosts[name], addresses, services[name], self.vip)
 
 
 def main():
@@ -220,7 +233,7 @@ def main():
             # Its password may be new.
             if not watch or watch.cloud != config["cloud"]:
                 watch = Watch(config["cloud"], config["vip"])
-            watch.look(config["hosts"])
+            watch.look(config["hosts"], config["monitors"])
         except Exception as error:  # pylint: disable=broad-except # such as an API that is down, too
             log(f"{type(error).__name__}: {error}")
             time.sleep(5)

@@ -1,6 +1,7 @@
 import { type Check, scriptFile, sortedJson, withParams } from "../../document";
 import { programUnit, secret, unitPath } from "../../render";
 import type { Service, ServiceFiles, Target } from "../../service";
+import { monitors } from "../../shared/ceph-client/ceph-client";
 import { keystoneUrl } from "../oslo";
 
 const NAME = "openstack-ha-instances";
@@ -56,7 +57,9 @@ function files({ cloud, hosts }: Target): ServiceFiles {
     if (!fencing || !roles.includes("compute") || state !== "active") return [];
     const { agent, parameters } = fencing;
     const { management, storage } = addresses;
-    return [[name, { addresses: [management, storage], fence: { agent, parameters } }] as const];
+    return [
+      [name, { addresses: [management, storage], fence: { agent, parameters }, storage }] as const,
+    ];
   });
   const config = {
     cloud: {
@@ -72,6 +75,7 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       region_name: cloud.region,
     },
     hosts: Object.fromEntries(watched),
+    monitors: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
     vip: cloud.vips.internal,
   };
   return {
