@@ -6,6 +6,7 @@ import {
   type Lab,
   openLab,
   power,
+  run,
   seconds,
   sleep,
   TokenClient,
@@ -81,7 +82,7 @@ test.serial(
   "a changed option runs the steps of one service, and no request fails meanwhile",
   async (t) => {
     t.timeout(10 * 60_000);
-    await scratch.pulumi("config", "set", "--path", "openstack-ha:haproxy.fall", "3");
+    await printed("config set haproxy.fall 3");
     const preview = JSON.parse((await scratch.pulumi("preview", "--json")).stdout) as {
       steps: { op: string; urn: string }[];
     };
@@ -153,33 +154,58 @@ test.serial("a guest's port that is taken down comes up again", async (t) => {
   t.truthy(await eventually("the port to be up", 10, up));
 });
 
+test.serial("launch boots a server, and prints a command that logs in", async (t) => {
+  t.timeout(15 * 60_000);
+  const [, login] = /^log in +ssh (.*)/m.exec(await printed("launch web"))!;
+  const unknownHost = "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null";
+  t.is(await run("ssh", `${unknownHost} ${login!} id -un`.split(" "), 120), "debian\n");
+});
+
 test.serial(
-  "the dashboard shows a server in a real browser, and lets nobody in after logout",
+  "the dashboard shows that server in a real browser, and lets nobody in after logout",
   async (t) => {
     t.timeout(15 * 60_000);
-    const api = await OpenStack.admin(lab.outputs);
-    const guests = new Guests(api, "browser");
-    try {
-      await guests.prepare();
-      const guest = await guests.boot("seen");
-      const visit = spawnSync(
-        "./cloud",
-        ["run", "node", "--require", "tsx/cjs", "test/cloud/dashboard.ts", guest.name],
-        {
-          cwd: ROOT,
-          encoding: "utf8",
-          env: { ...process.env, STACK },
-          timeout: 10 * 60_000,
-        },
-      );
-      t.is(visit.status, 0, visit.stderr);
-      t.log(path.relative(ROOT, path.join(cloudFolder(STACK), "horizon.png")));
-    } finally {
-      await guests.clear();
-      guests.close();
-    }
+    t.true((await printed("dashboard")).includes(`password  ${lab.outputs.adminPassword}\n`));
+    await printed("run node --require tsx/cjs test/cloud/dashboard.ts web");
+    t.log(path.relative(ROOT, path.join(cloudFolder(STACK), "horizon.png")));
   },
 );
+
+if (release) {
+  test.serial(
+    "that server keeps running while compute hosts are drained and rebooted",
+    async (t) => {
+      t.timeout(30 * 60_000);
+      const running = async (host: string): Promise<string> =>
+        (await printed(`ssh ${host} virsh list --uuid`)).trim();
+      const server = (await running("cmp1")) || (await running("cmp2"));
+      t.truthy(server);
+      for (const verb of ["drain", "activate"]) {
+        await printed(`host ${verb} cmp2`);
+        await printed("up --skip-first-server");
+        t.is(await running("cmp1"), server);
+      }
+      await printed("host reboot cmp1");
+      t.is(await running("cmp2"), server);
+    },
+  );
+}
+
+test.serial("the daily commands of the documents work", async (t) => {
+  t.timeout(15 * 60_000);
+  for (const [command, expected] of Object.entries({
+    "launch web --delete": /^web is deleted$/m,
+    "status --wait 180": /all \d+ checks passed/,
+    "logs ctl1 nova": /nova-/,
+    "ssh ctl1 pcs status": /Online: \[ ctl1 ctl2 ctl3 \]/,
+    "config get haproxy.fall": /^3$/m,
+    "explain keystone-start-ctl2": /keystone-configure|keystone-bootstrap/,
+    "certificate request": /BEGIN CERTIFICATE REQUEST/,
+    "pulumi stack history": /Status: succeeded/,
+    "lab resume": /all hosts run/,
+  }))
+    t.regex(await printed(command), expected, command);
+});
 
 test.serial("a project member's server reaches the public address and no other", async (t) => {
   t.timeout(20 * 60_000);
@@ -264,7 +290,7 @@ test.serial(
     if (release) t.false(await volume.isInClearText());
     const victim = await vipHolder(lab);
     const witness = lab.cloud.hosts.find(({ name }) => name !== victim)!;
-    await power(lab, "off", victim);
+    await printed(`lab power off ${victim}`);
     await sleep(20_000);
     t.log(`healthy after ${seconds((await untilHealthy(lab, 900)) + 20_000)} s`);
     t.is(await fencings(lab, witness, victim), 1);
@@ -274,6 +300,15 @@ test.serial(
 );
 
 if (release) {
+  test.serial("a compute host is replaced", async (t) => {
+    t.timeout(20 * 60_000);
+    await printed("ssh cmp2 touch /root/old");
+    await printed("host replace cmp2");
+    await printed("lab power off cmp2");
+    await printed("up --skip-first-server");
+    t.notRegex(await printed("ssh cmp2 ls /root"), /old/);
+  });
+
   test.serial("all hosts lose power at once: the cloud comes back, with its data", async (t) => {
     t.timeout(20 * 60_000);
     await sql("CREATE DATABASE lost; CREATE TABLE lost.row (id INT PRIMARY KEY)");
@@ -294,6 +329,11 @@ test.serial("destroy leaves nothing but the cache", async (t) => {
   t.is(await scratch.cloud("destroy"), 0);
   t.deepEqual(machineState(STACK), before);
 });
+
+/** What a command of ./cloud prints. @throws Error if it fails. */
+function printed(command: string): Promise<string> {
+  return run("./cloud", command.split(" "), 1200);
+}
 
 function sql(text: string): Promise<string> {
   return onHost(STACK, lab.cloud.hosts[0]!, `mariadb -BN -e '${text}'`, { limitSeconds: 20 });
