@@ -140,11 +140,11 @@ command("logs <host> <service>", "print the log of a service").option(
 command("ssh <host> [command...]", "log in to a host, or run a command there").passThroughOptions();
 
 program.commandsGroup("Operate:");
-const host = group("host", "drain, activate, reboot or reinstall a host");
+const host = group("host", "drain, activate, reboot or replace a host");
 command("drain <name>", "move its servers away and stop its services at the next up", host);
 command("activate <name>", "put it back in service at the next up", host);
 command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
-command("replace <name>", "reinstall it at the next up", host);
+command("replace <name>", "deploy it as a new machine at the next up", host);
 const lab = group("lab", "the hosts of a lab");
 command("power", "cut a host's power, or restore it", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))
