@@ -115,7 +115,10 @@ function verdict(
     .filter(({ destructive, how }) => destructive && !KEPT.includes(how))
     // Hosts with their disks first.
     .sort((a, b) => Number(b.hosts.length > 0) - Number(a.hosts.length > 0));
-  if (lost.length > 0) return sentence("something is deleted or replaced", lost.map(named));
+  if (lost.some(({ how }) => !how.startsWith("changes its address")))
+    return sentence("something is deleted or replaced", lost.map(named));
+  if (lost.length > 0)
+    return sentence("API calls fail until clients use the new address", lost.map(named));
   const pausing = events.filter(({ serversPause }) => serversPause);
   if (pausing.length > 0)
     return sentence("running servers (VMs) pause for seconds during `up`", pausing.map(named));
