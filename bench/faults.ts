@@ -31,8 +31,8 @@ import { apiClients, Pinger, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
- * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. What isn't
- * within three minutes needs a person.
+ * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. After three
+ * minutes, the benchmark undoes a fault that is still there, which counts as a person's repair. Ten minutes later, it fails.
  *
  *   npm run bench:faults -- [--stack dev] [--rounds 1] [--only REGEX] [--write]      --write: the table of docs/faults.md
  */
@@ -480,8 +480,10 @@ async function measure(
   const [of, time] = gap > worst[1] ? ["messages", gap] : worst;
   let by = fault.heals;
   await healed(lab, host, pings, HEALTHY_SECONDS).catch(async (error: unknown) => {
-    by = `**a person**: ${String(error)}`;
-    await fault.undo?.(lab, host);
+    if (fault.undo && !fault.isHardware) {
+      by = `**a person**: ${String(error)}`;
+      await fault.undo(lab, host);
+    }
     await healed(lab, host, pings, 600);
   });
   const end = Date.now();
