@@ -195,7 +195,7 @@ test.serial("the daily commands of the documents work", async (t) => {
   t.timeout(15 * 60_000);
   for (const [command, expected] of Object.entries({
     "launch web --delete": /^web is deleted$/m,
-    "status --wait 600": /all \d+ checks passed/,
+    "status --wait 180": /all \d+ checks passed/,
     "logs ctl1 nova": /nova-/,
     "ssh ctl1 pcs status": /Online: \[ ctl1 ctl2 ctl3 \]/,
     "config get haproxy.fall": /^3$/m,
