@@ -301,7 +301,7 @@ test("servers that lose packets are worse than an API call that fails", (t) => {
 test("a virtual machine that is reinstalled or removed is told once, with all that goes with it", (t) => {
   const told = (op: string): string[] =>
     eventsOf({ steps: machineSteps(op) })
-      .filter(({ destructive }) => destructive)
+      .filter(({ loses }) => loses)
       .map(({ apiCallsMayFail, how, hosts, what }) =>
         [hosts.join(), what, how, apiCallsMayFail].join(" "),
       );
@@ -309,7 +309,7 @@ test("a virtual machine that is reinstalled or removed is told once, with all th
   t.deepEqual(told("delete"), ["ctl1 the host with its disks is deleted true"]);
   t.true(
     eventsOf({ steps: machineSteps("replace") }).some(
-      ({ destructive, how }) => !destructive && how === "changes in place",
+      ({ loses, how }) => !loses && how === "changes in place",
     ),
   );
 });

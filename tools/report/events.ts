@@ -21,13 +21,13 @@ export interface Event {
   readonly apiCallsMayFail: boolean;
   /** Running servers (VMs) lose packets, or wait for their volumes. */
   readonly serversPause: boolean;
-  /** Something is gone afterwards, or no longer managed. */
-  readonly destructive: boolean;
+  /** What is gone afterwards: the thing itself, its address, or `up`'s control of it. */
+  readonly loses?: "itself" | "address" | "control";
 }
 
 /** What one change does. */
 type Effect = Pick<Event, "what" | "how" | "notice"> &
-  Partial<Pick<Event, "turns" | "apiCallsMayFail" | "serversPause" | "destructive">> & {
+  Partial<Pick<Event, "turns" | "apiCallsMayFail" | "serversPause" | "loses">> & {
     /** For all hosts at once. */
     readonly everywhere?: true;
   };
@@ -53,7 +53,7 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
     const depth = change.op === "delete" ? Number.MAX_SAFE_INTEGER : (depths.get(change.urn) ?? 0);
     const host = everywhere || change.host === undefined ? [] : [change.host];
     events.set(key, {
-      ...{ turns: false, apiCallsMayFail: false, serversPause: false, destructive: false, ...rest },
+      ...{ turns: false, apiCallsMayFail: false, serversPause: false, ...rest },
       order: Math.min(order, depth),
       hosts: [...new Set([...hosts, ...host])].sort(),
     });
@@ -72,7 +72,7 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   const gone = op === "delete";
   if (!gone && !op.includes("replace")) {
     const notice = "unknown to this report: see `./cloud preview --diff`";
-    return [{ what: name, how: `has the operation ${op}`, notice, destructive: true }];
+    return [{ what: name, how: `has the operation ${op}`, notice, loses: "itself" }];
   }
   const virtual = name.startsWith("libvirt-domain-");
   if (virtual || name.startsWith("lab-host-")) {
@@ -87,7 +87,7 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
           ? "all data on it is lost"
           : `it is powered off, servers and data on it are lost, and all its steps run again${kept}`,
         apiCallsMayFail: balances,
-        destructive: true,
+        loses: "itself",
       },
     ];
   }
@@ -103,13 +103,13 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
         how: "is replaced",
         notice: `it cannot be changed in place${reasons && ` (${reasons})`}; what uses it may fail meanwhile`,
         apiCallsMayFail: type.startsWith("openstack:"),
-        destructive: true,
+        loses: "itself",
       },
     ];
   }
   if (type === MEMBER) {
     const notice = "drain it first, or Pulumi refuses; Nova, Placement and OVN forget it";
-    return [{ what: host ?? name, how: "leaves the cloud", notice, destructive: true }];
+    return [{ what: host ?? name, how: "leaves the cloud", notice, loses: "control" }];
   }
   // Draining a host stops the services that it loses.
   if (changes.some((each) => each.host === host && isDrain(each))) return [];
@@ -119,11 +119,11 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
         what: change.before ? `what ${change.component} has set up` : `what ${name} has made`,
         how: "is left as it is",
         notice: "nothing is undone: it keeps running, and `up` no longer manages it",
-        destructive: true,
+        loses: "control",
       },
     ];
   }
-  return [{ what: name, how: "is deleted", notice: "everyone who uses it", destructive: true }];
+  return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
 }
 
 function isDrain({ before, after }: Change): boolean {
@@ -211,7 +211,7 @@ function clusterEvent(id: string, from: string, to: string | undefined): Omit<Ef
   const apiCallsMayFail = true;
   if (to === undefined) {
     const notice = "everyone who uses it";
-    return { how: "is stopped and removed", notice, apiCallsMayFail, destructive: true };
+    return { how: "is stopped and removed", notice, apiCallsMayFail, loses: "itself" };
   }
   if (id.startsWith("fence-"))
     return { how: "restarts", notice: "nobody, unless a host must be fenced meanwhile" };
@@ -225,7 +225,7 @@ function clusterEvent(id: string, from: string, to: string | undefined): Omit<Ef
           how: `changes its address to ${address!}`,
           notice: `clients of ${old!} fail until they use ${address!}`,
           apiCallsMayFail,
-          destructive: true,
+          loses: "address",
         };
   }
   // components/ha/pacemaker/bootstrap.sh changes these without a restart.

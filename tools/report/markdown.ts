@@ -112,10 +112,10 @@ function verdict(
   if (refusals.length > 0 || diagnostics.some(({ severity }) => severity === "error"))
     return sentence("`up` refuses this change", refusals);
   const lost = events
-    .filter(({ destructive, how }) => destructive && !KEPT.includes(how))
+    .filter(({ loses }) => loses === "itself" || loses === "address")
     // Hosts with their disks first.
     .sort((a, b) => Number(b.hosts.length > 0) - Number(a.hosts.length > 0));
-  if (lost.some(({ how }) => !how.startsWith("changes its address")))
+  if (lost.some(({ loses }) => loses === "itself"))
     return sentence("something is deleted or replaced", lost.map(named));
   if (lost.length > 0)
     return sentence("API calls fail until clients use the new address", lost.map(named));
@@ -128,8 +128,6 @@ function verdict(
   return changes.length > 0 ? "nothing restarts" : "nothing changes";
 }
 
-/** What is destructive and deletes nothing. */
-const KEPT: readonly string[] = ["leaves the cloud", "is left as it is"];
 /** The table has all of them. */
 const MOST_NAMED = 3;
 
@@ -158,7 +156,7 @@ function dangers(events: readonly Event[], changes: readonly Change[]): string {
         [
           "",
           String(event.order),
-          `${event.destructive ? "**" : ""}${code(event.what)} ${event.how}${event.destructive ? "**" : ""}`,
+          `${event.loses ? "**" : ""}${code(event.what)} ${event.how}${event.loses ? "**" : ""}`,
           event.hosts.length > 0
             ? `${hostList(event.hosts)}${event.hosts.length > 1 ? (event.turns ? ", one at a time" : ", all at once") : ""}`
             : "",
@@ -181,11 +179,11 @@ const MOST_ALIKE = 20;
 function merged(events: readonly Event[]): Event[] {
   const kinds = new Map<string, Event[]>();
   for (const event of events) {
-    const key = JSON.stringify([event.how, event.notice, event.destructive]);
+    const key = JSON.stringify([event.how, event.notice, event.loses]);
     kinds.set(key, [...(kinds.get(key) ?? []), event]);
   }
   return events.flatMap((event) => {
-    const alike = kinds.get(JSON.stringify([event.how, event.notice, event.destructive])) ?? [];
+    const alike = kinds.get(JSON.stringify([event.how, event.notice, event.loses])) ?? [];
     const place = alike.indexOf(event);
     if (alike.length <= MOST_ALIKE || place < MOST_ALIKE - 1) return [event];
     if (place > MOST_ALIKE - 1) return [];
