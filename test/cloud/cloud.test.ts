@@ -95,6 +95,7 @@ test.serial(
         ["ctl1", "ctl2", "ctl3"].map((host) => `haproxy-${stage}-${host}`),
       ),
     );
+    t.regex(await printed("preview --diff"), /^ +\+ .*fall 3 rise 2/m);
     const client = new TokenClient(lab);
     client.start();
     t.is((await scratch.pulumi("up", "--yes", "--skip-preview")).status, 0);
@@ -205,6 +206,21 @@ test.serial("the daily commands of the documents work", async (t) => {
     "lab resume": /all hosts run/,
   }))
     t.regex(await printed(command), expected, command);
+});
+
+test.serial("one database is restored from a backup of all, as the guide shows", async (t) => {
+  t.timeout(10 * 60_000);
+  const shell = (command: string): Promise<string> => run("sh", ["-c", command], 240);
+  const backup = path.join(cloudFolder(STACK), "backup.sql");
+  const images = "SELECT id, name FROM glance.images ORDER BY id";
+  const saved = await sql(images);
+  t.truthy(saved);
+  await sql("CREATE DATABASE other; CREATE TABLE other.row (id INT PRIMARY KEY)");
+  await shell(`./cloud ssh ctl1 sudo mariadb-dump --single-transaction --all-databases >${backup}`);
+  await sql('UPDATE glance.images SET name="damaged"; INSERT INTO other.row VALUES (42)');
+  await shell(`./cloud ssh ctl1 sudo mariadb --one-database glance <${backup}`);
+  t.is(await sql(images), saved);
+  t.is(await sql("SELECT id FROM other.row; DROP DATABASE other"), "42\n");
 });
 
 test.serial("a project member's server reaches the public address and no other", async (t) => {
