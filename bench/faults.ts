@@ -59,6 +59,7 @@ interface Fault {
 
 const FENCED = "fencing restarts the host";
 const EVACUATED = "its servers start on other hosts";
+const MIGRATED = "its servers migrate to other hosts";
 const WINDOW_SECONDS = 30;
 const HEALTHY_SECONDS = 180;
 
@@ -186,6 +187,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     on: "compute",
   });
   return [
+    { name: "none, for comparison", heals: "not needed", inject: () => Promise.resolve() },
     powerLoss(),
     powerLoss("compute"),
     {
@@ -199,7 +201,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     },
     computeCable("management", "its servers keep running"),
     { ...computeCable("storage", EVACUATED), seconds: 90, isHardware: false },
-    computeCable("tunnel", "**a person** drains the host"),
+    { ...computeCable("tunnel", MIGRATED), seconds: 90 },
     {
       name: "all cables of a compute host are pulled",
       heals: EVACUATED,
@@ -452,7 +454,8 @@ async function measure(
   server: Guest,
   volume: VolumeClient,
 ): Promise<Round> {
-  const isCompute = fault.on === "compute";
+  // A live migration has a second, paused copy of the server on purpose.
+  const canStartTwice = fault.on === "compute" && fault.heals !== MIGRATED;
   const host = await victim(lab, fault);
   const window = fault.seconds ?? WINDOW_SECONDS;
   const api = await OpenStack.admin(lab.outputs);
@@ -467,9 +470,9 @@ async function measure(
   await sleep(3000);
   const event = Date.now();
   const counts: number[] = [];
-  // Takes a quarter of a processor, so only where the server could start twice.
   const looks =
-    isCompute && setInterval(() => void hostsOf(server).then((count) => counts.push(count)), 2000);
+    canStartTwice &&
+    setInterval(() => void hostsOf(server).then((count) => counts.push(count)), 2000);
   await fault.inject(lab, host);
   await sleep(event + window * 1000 - Date.now());
   const until = Date.now();
@@ -489,7 +492,7 @@ async function measure(
   const end = Date.now();
   if (looks) clearInterval(looks);
   const most = Math.max(...counts);
-  if (isCompute && most !== 1)
+  if (canStartTwice && most !== 1)
     by = `**split brain**: the server ran on ${most} hosts at once; ${by}`;
   await pings.stop();
   return {
@@ -516,7 +519,7 @@ async function gateway(lab: Lab): Promise<string> {
 
 /** How many hosts run the server: all processes of a lab are on this machine, each host's in a cgroup. */
 async function hostsOf({ id }: Guest): Promise<number> {
-  const command = `for pid in $(pgrep -f -- "-uuid $0"); do grep ^0::/osha- "/proc/$pid/cgroup"; done 2>/dev/null | cut -d/ -f3 | sort -u | wc -l`;
+  const command = `for pid in $(pgrep ^qemu-system); do grep -qzxF "$0" "/proc/$pid/cmdline" && grep ^0::/osha- "/proc/$pid/cgroup"; done 2>/dev/null | cut -d/ -f3 | sort -u | wc -l`;
   return Number((await collect("sh", ["-c", command, id])).stdout);
 }
 

@@ -14,8 +14,8 @@ const HOSTS = ["cmp1", "cmp2", "cmp3", "cmp4", "cmp5"];
 const PROGRAMS = {
   crm_node: "echo 1",
   fping:
-    'for address; do if [ -e "$FOLDER/silent/$address" ] || [ -e "$FOLDER/silent/${address%.storage}" ]; then echo "$address"; fi; done; echo "$*" >>"$FOLDER/pings"',
-  ip: '[ ! -e "$FOLDER/vip" ] || echo address',
+    'for address; do if [ -e "$FOLDER/silent/$address" ] || [ -e "$FOLDER/silent/${address%.*}" ]; then echo "$address"; fi; done; echo "$*" >>"$FOLDER/pings"',
+  ip: '[ ! -e "$FOLDER/$5" ] || echo address',
   // A host that is switched on answers again.
   bmc: `while IFS= read -r line; do export "\${line?}"; done
 [ ! -e "$FOLDER/broken/$host" ] || { echo "$host" >"$FOLDER/asked"; exit 1; }
@@ -41,14 +41,16 @@ class Cloud {
     const hosts = Object.fromEntries(
       HOSTS.map((host) => {
         const storage = `${host}.storage`;
-        return [host, { addresses: [host, storage], fence: fence(host), storage }] as const;
+        const tunnel = `${host}.tunnel`;
+        return [host, { addresses: [host, storage], fence: fence(host), storage, tunnel }] as const;
       }),
     );
+    const witnesses = { storage: ["mon1", "mon2", "mon3"], tunnel: ["net1", "net2", "net3"] };
     this.write(
       "config",
-      JSON.stringify({ cloud: {}, hosts, monitors: ["mon1", "mon2", "mon3"], vip: "vip" }),
+      JSON.stringify({ cloud: {}, hosts, tunnel_network: "tunnel", vip: "vip", witnesses }),
     );
-    this.write("vip");
+    for (const address of ["vip", "tunnel"]) this.write(address);
     this.program = spawn("python3", [PROGRAM, this.at("config")], {
       detached: true,
       env: {
@@ -130,13 +132,37 @@ test("a host without the storage network is evacuated once, and gets no servers 
   await until("cmp1 in service", () => cloud.said.includes("cmp1: in service again"));
 });
 
-for (const [what, silent] of Object.entries({
-  "most Ceph monitors are": ["mon1", "mon2"],
-  "another host is": ["cmp2.storage"],
-}))
-  test(`a host without the storage network is left alone if ${what} silent there too`, async (t) => {
+test("a host without the tunnel network stays on, its servers migrate, and it gets none until it has the network", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  cloud.write("silent/cmp1.tunnel");
+  await cloud.becomes("servers/one", "cmp2");
+  await cloud.looks(15);
+  t.is(cloud.read("actions"), "os-migrateLive one");
+  t.notRegex(cloud.said, /switched off|in service again/);
+  fs.rmSync(cloud.at("silent/cmp1.tunnel"));
+  await until("cmp1 in service", () => cloud.said.includes("cmp1: in service again"));
+});
+
+test("a server that can't migrate is asked for once, and is evacuated if its host dies", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["full", "actions", "silent/cmp1.tunnel"]) cloud.write(file);
+  await cloud.becomes("actions", "os-migrateLive one");
+  await cloud.looks(15);
+  t.is(cloud.read("actions"), "os-migrateLive one");
+  fs.rmSync(cloud.at("full"));
+  cloud.write("silent/cmp1");
+  await cloud.becomes("servers/one", "cmp2");
+  t.is(cloud.read("actions"), "os-migrateLive one\nevacuate one");
+});
+
+for (const [network, what, ...silent] of [
+  ["storage", "most Ceph monitors are", "mon1", "mon2"],
+  ["storage", "another host is", "cmp2.storage"],
+  ["tunnel", "most gateways are", "net1", "net2"],
+] as const)
+  test(`a host without the ${network} network is left alone if ${what} silent there too`, async (t) => {
     const cloud = new Cloud(t, { one: "cmp1" });
-    for (const address of [...silent, "cmp1.storage"]) cloud.write(`silent/${address}`);
+    for (const address of [...silent, `cmp1.${network}`]) cloud.write(`silent/${address}`);
     await cloud.looks(35);
     t.is(cloud.said, "");
     t.is(cloud.read("servers/one"), "cmp1");

@@ -8,7 +8,8 @@ off through its BMC. Nova then evacuates its servers, and the host is switched o
 host's service is disabled. Hosts that a person has disabled are left alone, and so are servers with the metadata HA_Enabled=False, as in
 Masakari.
 
-A host that has lost only the storage network counts as dead after a minute: its servers can't use their disks.
+A host that has lost only the storage network counts as dead after a minute: its servers can't use their disks. A host that has lost
+only the tunnel network keeps running: its servers migrate live to other hosts.
 """
 
 import concurrent.futures
@@ -21,6 +22,7 @@ import time
 # Looks without an answer, one in two seconds, after which a host counts as dead.
 LOOKS = 4
 STORAGE_LOOKS = 30
+TUNNEL_LOOKS = 10
 # Looks that a host gets to boot after a power cut of all: up to 20 minutes.
 BOOT_LOOKS = 600
 # So many hosts are evacuated at the same time.
@@ -30,6 +32,7 @@ POWER_SECONDS = 60
 SERVER_SECONDS = 600
 EVACUATING = "openstack-ha: evacuating"
 EVACUATED = "openstack-ha: evacuated"
+NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
 
 
 def log(text):
@@ -83,6 +86,21 @@ class Nova:
         answer = self.compute.put(f"/os-services/{service.id}", json=changes)
         return answer.status_code == 200
 
+    def servers(self, host):
+        found = self.compute.servers(all_projects=True, compute_host=host)
+        return [server for server in found if server.metadata.get("HA_Enabled", "").lower() != "false"]
+
+    def act(self, host, server, action):
+        answer = self.compute.post(f"/servers/{server.id}/action", json=action)
+        if answer.status_code >= 400:
+            log(f"{host}: server {server.id}: {answer.text[:200]}")
+
+    def migrate(self, host):
+        """Nova moves the servers one after the other."""
+        for server in self.servers(host):
+            if server.vm_state == "active" and not server.task_state:
+                self.act(host, server, {"os-migrateLive": {"host": None, "block_migration": "auto"}})
+
     def evacuate(self, host, vip):
         """Start the host's servers elsewhere, all at once, while this controller has the VIP. Those that fail are asked for again."""
         end = time.monotonic() + SERVER_SECONDS
@@ -92,10 +110,8 @@ class Nova:
                 return
             left = [
                 server
-                for server in self.compute.servers(all_projects=True, compute_host=host)
-                if server.metadata.get("HA_Enabled", "").lower() != "false"
-                and server.vm_state in ("active", "stopped", "error")
-                and server.task_state not in ("deleting", "soft-deleting")
+                for server in self.servers(host)
+                if server.vm_state in ("active", "stopped", "error") and server.task_state not in ("deleting", "soft-deleting")
             ]
             if not left:
                 log(f"{host}: {len(asked)} servers started on other hosts")
@@ -111,16 +127,14 @@ class Nova:
                     due = not (server.task_state or "").startswith("rebuild")
                 if due:
                     asked[server.id] = time.monotonic()
-                    answer = self.compute.post(f"/servers/{server.id}/action", json={"evacuate": {}})
-                    if answer.status_code != 200:
-                        log(f"{host}: server {server.id}: {answer.text[:200]}")
+                    self.act(host, server, {"evacuate": {}})
             # Each look costs Nova and Neutron a second on a small machine, and the servers start meanwhile.
             time.sleep(3)
         log(f"{host}: {len(left)} servers are still there after {SERVER_SECONDS} s: {', '.join(server.id for server in left[:5])}")
         for server in left:
             # Nova starts no server in ERROR when the host is back.
             if server.vm_state == "error":
-                self.compute.post(f"/servers/{server.id}/action", json={"os-resetState": {"state": "active"}})
+                self.act(host, server, {"os-resetState": {"state": "active"}})
 
 
 def rescue(nova, name, host, addresses, service, vip):
@@ -143,7 +157,24 @@ def bring_back(nova, name, service):
 
 def in_service(service):
     """Nova itself disables a host whose libvirt is gone, with a reason that begins with AUTO. Otherwise a person did."""
-    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, "AUTO: "))
+    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, NO_TUNNEL, "AUTO: "))
+
+
+class Network:
+    """One network of the compute hosts. Its witnesses are other hosts there, which show that the network itself works."""
+
+    def __init__(self, name, limit):
+        self.name = name
+        self.limit = limit
+        self.cut = set()
+        self.looks = {}
+
+    def look(self, hosts, unreachable, gone, witnesses):
+        """The host that has long been silent here. If others or most witnesses are silent too, the network is at fault."""
+        self.cut = {name for name, host in hosts.items() if host[self.name] in unreachable}
+        sure = len(self.cut) == 1 and not gone and len(silent(witnesses[self.name])) < len(witnesses[self.name]) / 2
+        self.looks = {name: self.looks.get(name, 0) + 1 for name in self.cut if sure}
+        return {name for name, count in self.looks.items() if count >= self.limit}
 
 
 class Watch:
@@ -157,7 +188,9 @@ class Watch:
         self.cloud = cloud
         self.vip = vip
         self.looks = {}
-        self.storage_looks = {}
+        self.storage = Network("storage", STORAGE_LOOKS)
+        self.tunnel = Network("tunnel", TUNNEL_LOOKS)
+        self.migrate_after = {}
         self.reports = {}
         self.asked = 0.0
 
@@ -166,17 +199,24 @@ class Watch:
         # After a power cut it answers minutes later than this begins to look.
         return Nova(self.cloud)
 
-    def without_disks(self, cut, gone, monitors):
-        """The host that has long been silent only on the storage network. If others or Ceph are silent too, the network is at fault."""
-        sure = len(cut) == 1 and not gone and len(silent(monitors)) < len(monitors) / 2
-        self.storage_looks = {name: self.storage_looks.get(name, 0) + 1 for name in cut if sure}
-        return {name for name, count in self.storage_looks.items() if count >= STORAGE_LOOKS}
+    def migrate(self, name, service):
+        # Nova records each attempt, also for a server that can't move.
+        if in_service(service) and time.monotonic() > self.migrate_after.get(name, 0):
+            log(f"{name}: no answer on the tunnel network, its servers migrate")
+            self.nova.put(service, status="disabled", disabled_reason=NO_TUNNEL)
+            self.nova.migrate(name)
+            self.migrate_after[name] = time.monotonic() + SERVER_SECONDS
 
-    def look(self, hosts, monitors):
-        unreachable = silent([address for host in hosts.values() for address in host["addresses"]])
+    def look(self, hosts, witnesses, tunnel_network):
+        # A controller without other roles needs no address there.
+        tunnels = [host["tunnel"] for host in hosts.values()] if has_address(tunnel_network) else []
+        unreachable = silent(tunnels + [address for host in hosts.values() for address in host["addresses"]])
         gone = {name for name, host in hosts.items() if unreachable.issuperset(host["addresses"])}
-        cut = {name for name, host in hosts.items() if host["storage"] in unreachable}
-        diskless = self.without_disks(cut, gone, monitors)
+        diskless = self.storage.look(hosts, unreachable, gone, witnesses)
+        isolated = self.tunnel.look(hosts, unreachable, gone, witnesses)
+        # Without its other networks, a host can't send its servers away.
+        isolated = {name for name in isolated if unreachable.isdisjoint(hosts[name]["addresses"])}
+        self.migrate_after = {name: due for name, due in self.migrate_after.items() if name in isolated}
         lost = gone | diskless
         self.looks = {name: self.looks.get(name, 0) + 1 if name in gone else 0 for name in hosts}
         # So many at once: the fault is more likely here or in the network, or they all lost power.
@@ -194,7 +234,8 @@ class Watch:
         services = {name: service for name, service in self.nova.services().items() if name in hosts}
         self.reports.update({name: services[name].updated_at for name in new if name in services})
         for name, service in services.items():
-            if name not in cut and name not in self.rescues and service.disabled_reason in (EVACUATING, EVACUATED):
+            network = {EVACUATING: self.storage, EVACUATED: self.storage, NO_TUNNEL: self.tunnel}.get(service.disabled_reason)
+            if network and name not in network.cut and name not in self.rescues:
                 bring_back(self.nova, name, service)
         if many:
             log(f"{len(gone)} of {len(hosts)} compute hosts don't answer: nothing is done")
@@ -209,6 +250,9 @@ class Watch:
                 log(f"{name} doesn't answer here, but has just reported to Nova: nothing is done")
                 self.looks[name], self.reports[name] = 1, report
         room = [name for name, service in services.items() if name not in lost and service.status == "enabled" and service.state == "up"]
+        for name in isolated.intersection(services):
+            if set(room) - isolated:
+                self.migrate(name, services[name])
         if left and room and quorate():
             # Nova takes a silent host for alive for a minute, and would start servers there. `bring_back` ends this.
             for name in lost.intersection(services):
@@ -233,7 +277,7 @@ def main():
             # Its password may be new.
             if not watch or watch.cloud != config["cloud"]:
                 watch = Watch(config["cloud"], config["vip"])
-            watch.look(config["hosts"], config["monitors"])
+            watch.look(config["hosts"], config["witnesses"], config["tunnel_network"])
         except Exception as error:  # pylint: disable=broad-except # such as an API that is down, too
             log(f"{type(error).__name__}: {error}")
             time.sleep(5)

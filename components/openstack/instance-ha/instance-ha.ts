@@ -1,3 +1,4 @@
+import { hostsWith } from "../../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../document";
 import { programUnit, secret, unitPath } from "../../render";
 import type { Service, ServiceFiles, Target } from "../../service";
@@ -56,10 +57,9 @@ function files({ cloud, hosts }: Target): ServiceFiles {
   const watched = hosts.flatMap(({ addresses, fencing, name, roles, state }) => {
     if (!fencing || !roles.includes("compute") || state !== "active") return [];
     const { agent, parameters } = fencing;
-    const { management, storage } = addresses;
-    return [
-      [name, { addresses: [management, storage], fence: { agent, parameters }, storage }] as const,
-    ];
+    const { management, storage, tunnel } = addresses;
+    const fence = { agent, parameters };
+    return [[name, { addresses: [management, storage], fence, storage, tunnel }] as const];
   });
   const config = {
     cloud: {
@@ -75,8 +75,12 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       region_name: cloud.region,
     },
     hosts: Object.fromEntries(watched),
-    monitors: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+    tunnel_network: cloud.networks.tunnel.cidr,
     vip: cloud.vips.internal,
+    witnesses: {
+      storage: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+      tunnel: hostsWith(cloud, "network").map(({ addresses }) => addresses.tunnel),
+    },
   };
   return {
     [PROGRAM]: { content: scriptFile("instance-ha/instance-ha.py"), mode: "0755" },

@@ -49,8 +49,10 @@ class Compute:
         service.updated_at = time.monotonic()
         return types.SimpleNamespace(status_code=200)
 
-    def post(self, path, **_):
+    def post(self, path, json):
         server = path.split("/")[2]
+        with open(os.path.join(FOLDER, "actions"), "a", encoding="utf-8") as file:
+            print(*json, server, file=file)
         if os.path.exists(os.path.join(FOLDER, "full")):
             return types.SimpleNamespace(status_code=400, text="no valid host")
         if server.startswith("slow"):
