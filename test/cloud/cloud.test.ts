@@ -285,6 +285,7 @@ if (release) {
         await guests.reached(server);
         t.log(`answers again after ${seconds(Date.now() - began)} s`);
         await untilHealthy(lab, 420);
+        t.false((await printed(`ssh ${host} virsh list --uuid`)).includes(server.id));
       } finally {
         await guests.clear();
         guests.close();
