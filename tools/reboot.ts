@@ -9,6 +9,8 @@ import { plural } from "./text";
 
 /** By what Nova says of the host, so that a run that was stopped is told apart from a person's wish. */
 const REASON = "openstack-ha: reboot";
+/** instance-ha.py still watches a host that it has disabled so, and would take the reboot for a death. */
+const NO_TUNNEL = "openstack-ha: no answer on the tunnel network";
 const SERVER_SECONDS = 600;
 /** A big server tests its memory for minutes. */
 const BOOT_SECONDS = 1200;
@@ -116,7 +118,8 @@ class NovaHost {
     const query = `/os-services?binary=nova-compute&host=${name}`;
     const [service] = await api.get<NovaService[]>("compute", query, "services");
     if (!service) throw new Error(`expected Nova to know ${name}, got no such service`);
-    const wasEnabled = service.status === "enabled" || service.disabled_reason === REASON;
+    const { disabled_reason: reason, status } = service;
+    const wasEnabled = status === "enabled" || reason === REASON || reason === NO_TUNNEL;
     return new NovaHost(api, name, service.id, wasEnabled);
   }
 

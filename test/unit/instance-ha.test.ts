@@ -45,10 +45,10 @@ class Cloud {
         return [host, { addresses: [host, storage], fence: fence(host), storage, tunnel }] as const;
       }),
     );
-    const witnesses = { storage: ["mon1", "mon2", "mon3"], tunnel: ["net1", "net2", "net3"] };
+    const witnesses = { gateways: ["cmp1.tunnel", "net1"], monitors: ["mon1", "mon2", "mon3"] };
     this.write(
       "config",
-      JSON.stringify({ cloud: {}, hosts, tunnel_network: "tunnel", vip: "vip", witnesses }),
+      JSON.stringify({ cloud: {}, hosts, tunnel_network: "tunnel", vip: "vip", ...witnesses }),
     );
     for (const address of ["vip", "tunnel"]) this.write(address);
     this.program = spawn("python3", [PROGRAM, this.at("config")], {
@@ -136,9 +136,12 @@ test("a host without the tunnel network stays on, its servers migrate, and it ge
   const cloud = new Cloud(t, { one: "cmp1" });
   cloud.write("silent/cmp1.tunnel");
   await cloud.becomes("servers/one", "cmp2");
+  // As on a controller without an address on that network.
+  fs.rmSync(cloud.at("tunnel"));
   await cloud.looks(15);
   t.is(cloud.read("actions"), "os-migrateLive one");
   t.notRegex(cloud.said, /switched off|in service again/);
+  cloud.write("tunnel");
   fs.rmSync(cloud.at("silent/cmp1.tunnel"));
   await until("cmp1 in service", () => cloud.said.includes("cmp1: in service again"));
 });
@@ -158,7 +161,7 @@ test("a server that can't migrate is asked for once, and is evacuated if its hos
 for (const [network, what, ...silent] of [
   ["storage", "most Ceph monitors are", "mon1", "mon2"],
   ["storage", "another host is", "cmp2.storage"],
-  ["tunnel", "most gateways are", "net1", "net2"],
+  ["tunnel", "the other gateway is", "net1"],
 ] as const)
   test(`a host without the ${network} network is left alone if ${what} silent there too`, async (t) => {
     const cloud = new Cloud(t, { one: "cmp1" });

@@ -98,7 +98,7 @@ class Nova:
     def migrate(self, host):
         """Nova moves the servers one after the other."""
         for server in self.servers(host):
-            if server.vm_state == "active" and not server.task_state:
+            if server.vm_state in ("active", "paused") and not server.task_state:
                 self.act(host, server, {"os-migrateLive": {"host": None, "block_migration": "auto"}})
 
     def evacuate(self, host, vip):
@@ -172,7 +172,8 @@ class Network:
     def look(self, hosts, unreachable, gone, witnesses):
         """The host that has long been silent here. If others or most witnesses are silent too, the network is at fault."""
         self.cut = {name for name, host in hosts.items() if host[self.name] in unreachable}
-        sure = len(self.cut) == 1 and not gone and len(silent(witnesses[self.name])) < len(witnesses[self.name]) / 2
+        others = set(witnesses) - {hosts[name][self.name] for name in self.cut}
+        sure = len(self.cut) == 1 and not gone and len(silent(others)) < len(others) / 2
         self.looks = {name: self.looks.get(name, 0) + 1 for name in self.cut if sure}
         return {name for name, count in self.looks.items() if count >= self.limit}
 
@@ -207,13 +208,15 @@ class Watch:
             self.nova.migrate(name)
             self.migrate_after[name] = time.monotonic() + SERVER_SECONDS
 
-    def look(self, hosts, witnesses, tunnel_network):
-        # A controller without other roles needs no address there.
-        tunnels = [host["tunnel"] for host in hosts.values()] if has_address(tunnel_network) else []
-        unreachable = silent(tunnels + [address for host in hosts.values() for address in host["addresses"]])
+    def look(self, config):
+        hosts = config["hosts"]
+        addresses = [address for host in hosts.values() for address in host["addresses"]]
+        tunnels = [host["tunnel"] for host in hosts.values()]
+        # A controller without other roles needs no address on the tunnel network. It then reaches no host there.
+        unreachable = silent(addresses + tunnels) if has_address(config["tunnel_network"]) else silent(addresses).union(tunnels)
         gone = {name for name, host in hosts.items() if unreachable.issuperset(host["addresses"])}
-        diskless = self.storage.look(hosts, unreachable, gone, witnesses)
-        isolated = self.tunnel.look(hosts, unreachable, gone, witnesses)
+        diskless = self.storage.look(hosts, unreachable, gone, config["monitors"])
+        isolated = self.tunnel.look(hosts, unreachable, gone, config["gateways"])
         # Without its other networks, a host can't send its servers away.
         isolated = {name for name in isolated if unreachable.isdisjoint(hosts[name]["addresses"])}
         self.migrate_after = {name: due for name, due in self.migrate_after.items() if name in isolated}
@@ -277,7 +280,7 @@ def main():
             # Its password may be new.
             if not watch or watch.cloud != config["cloud"]:
                 watch = Watch(config["cloud"], config["vip"])
-            watch.look(config["hosts"], config["witnesses"], config["tunnel_network"])
+            watch.look(config)
         except Exception as error:  # pylint: disable=broad-except # such as an API that is down, too
             log(f"{type(error).__name__}: {error}")
             time.sleep(5)

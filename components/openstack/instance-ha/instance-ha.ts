@@ -74,13 +74,13 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       interface: "internal",
       region_name: cloud.region,
     },
+    gateways: hostsWith(cloud, "network")
+      .filter(({ state }) => state !== "absent")
+      .map(({ addresses }) => addresses.tunnel),
     hosts: Object.fromEntries(watched),
+    monitors: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
     tunnel_network: cloud.networks.tunnel.cidr,
     vip: cloud.vips.internal,
-    witnesses: {
-      storage: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
-      tunnel: hostsWith(cloud, "network").map(({ addresses }) => addresses.tunnel),
-    },
   };
   return {
     [PROGRAM]: { content: scriptFile("instance-ha/instance-ha.py"), mode: "0755" },
