@@ -74,7 +74,7 @@ export interface Impact {
   /** One host at a time, the next one when the one before is healthy; otherwise all at once. */
   readonly turns: boolean;
   readonly notice: string;
-  /** Whether an API request can fail meanwhile, so that its client has to repeat it. */
+  /** Whether an API request, or the work it started, can fail meanwhile, so that its client has to repeat it. */
   readonly apiCallsMayFail: boolean;
   /** Whether running servers (VMs) lose packets, or wait for their volumes. */
   readonly serversPause?: true;

@@ -4,6 +4,7 @@ import type { Host } from "../hosts/host";
 import { dropInPath, type IniSections, unitPath } from "../render";
 import {
   type Frontend,
+  type Impact,
   type OsloOptions,
   type Service,
   type ServiceFiles,
@@ -45,7 +46,7 @@ interface ApiServiceArgs {
   /** Variables for its units. */
   readonly environment?: (cloud: Cloud) => Readonly<Record<string, string>>;
   /** What a changed configuration restarts, and who notices. Leave it out if there are only APIs, which reload. */
-  readonly restarts?: { readonly what: string; readonly notice: string };
+  readonly restarts?: Pick<Impact, "what" | "notice" | "apiCallsMayFail">;
   /** Its main configuration file. Default /etc/NAME/NAME.conf. */
   readonly file?: string;
   readonly conf: (cloud: Cloud, host: Pick<Host, "addresses">) => IniSections;
@@ -163,11 +164,11 @@ export function apiService(args: ApiServiceArgs): Service {
           ...programs.map(({ ini }) => ini),
         ],
         how: restarts ? "restarts" : "reloads",
-        what: restarts?.what ?? `${title}'s API`,
+        what: `${title}'s API`,
         turns: true,
-        notice: restarts?.notice ?? "nobody: new workers take over",
-        // uWSGI reloads.
-        apiCallsMayFail: programs.length === 0,
+        notice: "nobody: new workers take over",
+        apiCallsMayFail: false,
+        ...restarts,
       },
       {
         files: [

@@ -39,6 +39,7 @@ const api = apiService({
   restarts: {
     what: "Cinder's scheduler and volume service",
     notice: "a volume that is created or moved at that moment may end in an error",
+    apiCallsMayFail: true,
   },
   files: {
     ...keyringFile("cinder", "cinder"),

@@ -26,6 +26,7 @@ export const glance: Service = apiService({
     what: "Glance's API",
     notice:
       "uploads and downloads through it fail. HAProxy sends the next requests to the other controllers",
+    apiCallsMayFail: true,
   },
   file: "/etc/glance/glance-api.conf",
   files: keyringFile("glance", "glance"),

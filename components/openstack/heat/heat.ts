@@ -44,6 +44,7 @@ const service = apiService({
     what: "Heat's engine",
     notice:
       "a stack that it is working on stays IN_PROGRESS until `openstack stack update --existing`",
+    apiCallsMayFail: true,
   },
   options: { namespaces: ["heat.common.config"], unlisted: ["trustee"] },
   conf: (cloud) => ({

@@ -48,6 +48,7 @@ export const neutron: Service = apiService({
   restarts: {
     what: "Neutron's workers",
     notice: "nobody: another controller continues the work",
+    apiCallsMayFail: false,
   },
   directories: { "/var/lib/neutron/tmp": { owner: "neutron", group: "neutron", mode: "0750" } },
   schema: [`neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade heads`],

@@ -71,6 +71,7 @@ export const nova: Service = apiService({
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",
     notice: "open consoles end. Other controllers continue the work",
+    apiCallsMayFail: false,
   },
   directories: {
     "/var/lib/nova/tmp": { owner: "nova", group: "nova", mode: "0750" },
