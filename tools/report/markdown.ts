@@ -118,7 +118,7 @@ function verdict(
   if (lost.some(({ loses }) => loses === "itself"))
     return sentence("something is deleted or replaced", lost.map(named));
   if (lost.length > 0)
-    return sentence("API calls fail during `up`, and at the old address after it", lost.map(named));
+    return sentence("the APIs' address changes, and API calls fail during `up`", lost.map(named));
   const pausing = events.filter(({ serversPause }) => serversPause);
   if (pausing.length > 0)
     return sentence("running servers (VMs) pause for seconds during `up`", pausing.map(named));

@@ -63,7 +63,7 @@ export const horizon: Service = {
       how: "restarts",
       what: "Apache",
       turns: true,
-      notice: "a click may fail once. Users stay logged in",
+      notice: "a click in the dashboard may fail once. Users stay logged in",
       apiCallsMayFail: false,
     },
   ],
