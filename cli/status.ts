@@ -16,7 +16,7 @@ export async function run(stack: string, { json, wait }: Options): Promise<numbe
   const cloud = stackCloud(stack);
   announce(cloud);
   needHostFiles(stack);
-  const health = await healthWithin(cloud, wait);
+  const health = await healthWithin(cloud, wait, console.error);
   console.log(json ? JSON.stringify(health, null, 1) : table(cloud, health));
   const ends = cloud.tls && new X509Certificate(cloud.tls.certificate).validTo;
   const isOld = ends !== undefined && Date.parse(ends) < Date.now() + WEEK_MS;

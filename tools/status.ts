@@ -24,19 +24,45 @@ export interface Health {
   readonly detail: string;
 }
 
-/** Ask until all are healthy, at most so many seconds. Those that are healthy are not asked again: it would keep a lab busy. */
-export async function healthWithin(cloud: Cloud, seconds: number): Promise<Health[]> {
-  const end = Date.now() + 1000 * seconds;
-  let health = await cloudHealth(cloud);
-  while (Date.now() < end && health.some(({ ok }) => !ok)) {
-    await setTimeout(REPEAT_SECONDS * 1000);
-    const is = (one: Health, other: Pick<Health, "host" | "service">): boolean =>
-      one.host === other.host && one.service === other.service;
-    const ill = health.filter(({ ok }) => !ok);
-    const again = await cloudHealth(cloud, (asked) => ill.some((each) => is(each, asked)));
-    health = health.map((each) => again.find((newer) => is(newer, each)) ?? each);
+/**
+ * Ask until all are healthy, at most so many seconds. In between, only failed checks are repeated: all would keep a lab busy. The result
+ * is always from one round of all checks.
+ * @param print Gets a line whenever other checks fail than before.
+ */
+export async function healthWithin(
+  cloud: Cloud,
+  seconds: number,
+  print?: (line: string) => void,
+): Promise<Health[]> {
+  const start = Date.now();
+  const hasTime = (): boolean => Date.now() < start + 1000 * seconds;
+  let printed = "";
+  for (;;) {
+    const health = await cloudHealth(cloud);
+    let failed = health.filter(({ ok }) => !ok);
+    if (failed.length === 0 || !hasTime()) return health;
+    while (failed.length > 0 && hasTime()) {
+      const awaited = byHost(failed);
+      if (awaited !== printed)
+        print?.(`  ${Math.round((Date.now() - start) / 1000)} s: waiting for ${awaited}`);
+      printed = awaited;
+      await setTimeout(REPEAT_SECONDS * 1000);
+      const again = await cloudHealth(cloud, ({ host, service }) =>
+        failed.some((each) => each.host === host && each.service === service),
+      );
+      failed = again.filter(({ ok }) => !ok);
+    }
   }
-  return health;
+}
+
+/** `ctl1 (ceph), ctl2 (19 checks)` */
+function byHost(checks: readonly Health[]): string {
+  return [...new Set(checks.map(({ host }) => host))]
+    .map((name) => {
+      const services = checks.filter(({ host }) => host === name).map(({ service }) => service);
+      return `${name} (${services.length > 4 ? `${services.length} checks` : services.join(", ")})`;
+    })
+    .join(", ");
 }
 
 /** Every service of every host that is not absent, or those that are wanted. */
