@@ -80,7 +80,7 @@ command("up", "deploy the cloud, or apply what changed in its configuration")
   .option(...YES)
   .option(...SKIP_POLICIES)
   .option("--skip-precheck", "do not check existing servers first")
-  .option("--skip-first-server", "in a lab, do not boot two test servers at the end");
+  .option("--skip-first-server", "do not test a new lab or host by booting two servers");
 command("preview", "show what up would change, without connecting to a host")
   .option("--diff", "with every changed line")
   .option(...SKIP_POLICIES)

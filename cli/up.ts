@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { hasCompute } from "../components/services";
 import { firstServers } from "../tools/first-server";
 import { checkHosts, hostLife } from "../tools/host-life";
 import { PARALLEL } from "../tools/engine";
@@ -83,16 +84,21 @@ export async function run(name: string, options: Options): Promise<number> {
   progress.begin("credentials");
   writeCredentials(cloud);
   progress.begin("health");
-  const health = await healthWithin(cloud, HEALTHY_SECONDS);
+  const health = await healthWithin(cloud, HEALTHY_SECONDS, (line) => {
+    progress.print(line);
+  });
   progress.print(table(cloud, health));
   if (health.some(({ ok }) => !ok)) return FOUND_PROBLEM;
-  if (isLab && changes && !options.skipFirstServer) {
-    progress.begin("first servers");
+  const creates = previews ? [...progress.changes.values()].includes("create") : known.length === 0;
+  if (isLab && creates && !options.skipFirstServer) {
+    progress.begin("test servers");
     await firstServers(cloud).catch((error: unknown) => {
       throw new Problem((error as Error).message, { cause: error });
     });
   }
   progress.end();
+  const next = creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
+  progress.print(`\nThe cloud ${name} is ready.${next}`);
   return 0;
 }
 

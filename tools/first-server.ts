@@ -67,7 +67,7 @@ export async function firstServers(cloud: Cloud): Promise<void> {
     await guests.detach(two, volume);
     say(`${two.name} has read it`);
   });
-  say("all removed again");
+  say("the test servers and their network are removed");
 }
 
 if (require.main === module) program(() => firstServers(stackCloud(process.env.STACK ?? "dev")));

@@ -8,7 +8,6 @@ import {
   power,
   run,
   seconds,
-  sleep,
   TokenClient,
   untilHealthy,
   vipHolder,
@@ -64,6 +63,7 @@ test.serial(
     const checks = lab.cloud.hosts.flatMap((host) => servicesOf(lab.cloud, host));
     t.true(scratch.console.includes(`all ${checks.length} checks passed`));
     t.regex(scratch.console, /openstack-ha-first-two has read it/);
+    t.regex(scratch.console, /is ready\. To start a server/);
   },
 );
 
@@ -199,6 +199,7 @@ test.serial("the daily commands of the documents work", async (t) => {
     "status --wait 180": /all \d+ checks passed/,
     "logs ctl1 nova": /nova-/,
     "ssh ctl1 pcs status": /Online: \[ ctl1 ctl2 ctl3 \]/,
+    "ssh ctl1 pcs status resources": /vip-public.*Started ctl/,
     "config get haproxy.fall": /^3$/m,
     "explain keystone-start-ctl2": /keystone-configure|keystone-bootstrap/,
     "certificate request": /BEGIN CERTIFICATE REQUEST/,
@@ -308,8 +309,10 @@ test.serial(
     const victim = await vipHolder(lab);
     const witness = lab.cloud.hosts.find(({ name }) => name !== victim)!;
     await printed(`lab power off ${victim}`);
-    await sleep(20_000);
-    t.log(`healthy after ${seconds((await untilHealthy(lab, 900)) + 20_000)} s`);
+    const began = Date.now();
+    const status = await printed("status --wait 900");
+    t.log(`healthy after ${seconds(Date.now() - began)} s`);
+    t.notRegex(status, /2 of 3|2 members/, "no result from the time of the failure");
     t.is(await fencings(lab, witness, victim), 1);
     t.true(await volume.isReadable());
     await volume.remove();
