@@ -74,10 +74,10 @@ export function hostLife(
     if (former === undefined || former.state === host.state) continue;
     lines.push(
       host.state === "drained"
-        ? `${host.name} is drained: its servers (VMs) move to ${others(host, "compute")}, then its services stop`
+        ? `${host.name} will be drained: its servers (VMs) move to ${others(host, "compute")}, then its services stop`
         : host.state === "absent"
           ? `${host.name} is absent: it is left out until it is back`
-          : `${host.name} is in service again`,
+          : `${host.name} will be in service again`,
     );
   }
   for (const { id, name } of hosts) {

@@ -83,7 +83,7 @@ test("a compute host goes in two steps, and not in one", (t) => {
     set(options, "hosts[4].state", "drained");
   });
   t.deepEqual(hostLife(known, cloudOf(drained)), {
-    lines: ["cmp2 is drained: its servers (VMs) move to cmp1, then its services stop"],
+    lines: ["cmp2 will be drained: its servers (VMs) move to cmp1, then its services stop"],
     refusals: [],
     rebuilt: [],
   });
@@ -103,7 +103,7 @@ test("a compute host goes in two steps, and not in one", (t) => {
   );
   t.deepEqual(hostLife(afterwards, gone).refusals, []);
   t.regex(hostLife(afterwards, gone).lines.join(), /cmp2 is removed/);
-  t.regex(hostLife(afterwards, dev).lines.join(), /cmp2 is in service again/);
+  t.regex(hostLife(afterwards, dev).lines.join(), /cmp2 will be in service again/);
 });
 
 test("a controller that is not in the list any more is refused", (t) => {

@@ -473,7 +473,7 @@ test("broken rules stand in the report, mandatory ones first", (t) => {
   t.regex(text, /^## `dev`: `up` refuses this change\n\n\*\*`tls-outside-the-lab`\*\*\.\n/);
   t.regex(text, /\*\*`up` refuses this plan\*\*: it breaks 1 mandatory rule\./);
   t.regex(text, /\n- \*\*mandatory\*\* `tls-outside-the-lab`: .*\n- advisory `passphrase-/);
-  t.regex(report({ steps: [] }, { ...STACK, violations: [] }), /keeps all rules/);
+  t.regex(report({ steps: [] }, { ...STACK, violations: [] }), /follows all rules/);
 });
 
 test("a report that can't be written says so in its place", async (t) => {

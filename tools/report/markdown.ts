@@ -208,7 +208,7 @@ function hostList(hosts: readonly string[], format = code): string {
 // ---- Policies and messages ---------------------------------------------------------------------------------------
 
 function rules(broken: ReturnType<typeof violations>): string {
-  if (broken.length === 0) return "The plan keeps all rules of docs/policies.md.";
+  if (broken.length === 0) return "The plan follows all rules of docs/policies.md.";
   const mandatory = broken.filter(({ rule }) => rule.severity === "mandatory");
   return [
     "### Broken rules",
