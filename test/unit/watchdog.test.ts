@@ -2,7 +2,6 @@ import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { setTimeout } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
 import { eventually } from "../../tools/openstack";
 import { freePort } from "./support/runner";
@@ -10,23 +9,23 @@ import { freePort } from "./support/runner";
 // components/hosts/watchdog/watchdog.py with real processes. Each has a file with its process id, as MariaDB has.
 
 const PROGRAM = path.join(__dirname, "../../components/hosts/watchdog/watchdog.py");
-const SERVER = `require("http").createServer((_, answer) => answer.end(() => console.log("asked PORT"))).listen(PORT, "127.0.0.1")`;
+const SERVER = `require("http").createServer((_, answer) => answer.end()).listen(PORT, "127.0.0.1")`;
 
 class Room {
   private readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-watchdog-"));
   private readonly children: ChildProcess[] = [];
-  said = "";
+  /** What the watchdog has printed. */
+  private said = "";
 
   constructor(t: ExecutionContext) {
     t.teardown(() => {
       for (const child of this.children) child.kill("SIGKILL");
-      fs.rmSync(this.folder, { recursive: true });
+      fs.rmSync(this.folder, { recursive: true, maxRetries: 3 });
     });
   }
 
   start(command: string, ...args: string[]): ChildProcess {
     const child = spawn(command, args, { stdio: ["ignore", "pipe", "inherit"] });
-    child.stdout.setEncoding("utf8").on("data", (text: string) => (this.said += text));
     this.children.push(child);
     return child;
   }
@@ -40,7 +39,26 @@ class Room {
   watch(daemons: object): void {
     const file = path.join(this.folder, "daemons.json");
     fs.writeFileSync(file, JSON.stringify(daemons));
-    this.start("python3", PROGRAM, file);
+    const { stdout } = this.start("python3", PROGRAM, file);
+    stdout!.setEncoding("utf8").on("data", (text: string) => (this.said += text));
+  }
+
+  /** Waits for a whole line of the watchdog, which can arrive after the daemon has ended. */
+  report(): Promise<string> {
+    const line = (): string | undefined => /^.*(?=\n)/.exec(this.said)?.[0];
+    return eventually("a line of the watchdog", 30, () => Promise.resolve(line()), 100);
+  }
+
+  /** A command for `needs` that counts how often the watchdog looks at a daemon, and then runs `more`. */
+  counter(more = ""): { needs: string[]; looks: (count: number) => Promise<true> } {
+    const file = path.join(fs.mkdtempSync(path.join(this.folder, "looks-")), "count");
+    fs.writeFileSync(file, "");
+    const looks = (count: number): Promise<true> => {
+      const goal = fs.statSync(file).size + count;
+      const reached = (): true | undefined => fs.statSync(file).size >= goal || undefined;
+      return eventually(`${count} more looks`, 60, () => Promise.resolve(reached()), 100);
+    };
+    return { needs: ["sh", "-c", `echo >>${file}; ${more}`], looks };
   }
 }
 
@@ -64,22 +82,20 @@ test("a server that hangs is killed, if another host's answers", async (t) => {
     peers,
     pid_file: room.pidFile(child),
   });
+  const { needs, looks } = room.counter();
   room.watch({
     hangs: watched(hangs, [peer.url]),
-    lonely: watched(lonely, [`http://127.0.0.1:${await freePort()}/`]),
+    // Port 1 is never given to another test's server.
+    lonely: { ...watched(lonely, ["http://127.0.0.1:1/"]), needs },
     works: watched(peer, [hangs.url]),
   });
-  // Each has to answer the watchdog once before it can hang. The first question was this test's.
-  for (const { url } of [hangs, lonely]) {
-    const asked = `asked ${new URL(url).port}\n`;
-    const isWatched = (): boolean => room.said.split(asked).length > 2;
-    await eventually("a look", 30, () => Promise.resolve(isWatched() || undefined), 100);
-  }
+  // Each has to answer the watchdog once before it can hang.
+  await looks(5);
   hangs.child.kill("SIGSTOP");
   lonely.child.kill("SIGSTOP");
   t.true(await eventually("its end", 30, () => ended(hangs.child), 100));
-  t.regex(room.said, /^hangs hangs: no answer for \d+ s; killed$/m);
-  await setTimeout(2000);
+  t.regex(await room.report(), /^hangs hangs: no answer for \d+ s; killed$/);
+  await looks(6);
   t.is(lonely.child.signalCode, null, "nobody answers: the cause is elsewhere");
   t.is(peer.child.signalCode, null);
 });
@@ -88,13 +104,13 @@ test("a daemon without a URL is killed if it uses no CPU time, and left alone ot
   const room = new Room(t);
   const busy = room.start("node", "-e", "setInterval(() => 0, 50)");
   const hangs = room.start("node", "-e", "setInterval(() => 0, 50)");
-  await setTimeout(1000);
+  const { needs, looks } = room.counter();
   room.watch({
     busy: { seconds: 2, pid_file: room.pidFile(busy) },
-    hangs: { seconds: 2, pid_file: room.pidFile(hangs) },
+    hangs: { seconds: 2, needs, pid_file: room.pidFile(hangs) },
     "not there": { seconds: 1, pid_file: "/nonexistent" },
   });
-  await setTimeout(1500);
+  await looks(3);
   hangs.kill("SIGSTOP");
   t.true(await eventually("its end", 30, () => ended(hangs), 100));
   t.is(busy.signalCode, null);
@@ -105,11 +121,11 @@ test("a daemon without what it needs is killed, though it works", async (t) => {
   const busy = room.start("node", "-e", "setInterval(() => 0, 50)");
   const file = room.pidFile(busy);
   const lost = `${file}.lost`;
-  const needs = ["sh", "-c", `[ ! -e ${lost} ] || exec sleep 60`];
+  const { needs, looks } = room.counter(`[ ! -e ${lost} ] || exec sleep 60`);
   room.watch({ busy: { seconds: 1, needs, pid_file: file } });
-  await setTimeout(2000);
+  await looks(6);
   t.is(busy.signalCode, null);
   fs.writeFileSync(lost, "");
   t.true(await eventually("its end", 60, () => ended(busy), 100));
-  t.regex(room.said, /^busy hangs: no answer to sh for \d+ s; killed$/m);
+  t.regex(await room.report(), /^busy hangs: no answer to sh for \d+ s; killed$/);
 });
