@@ -43,6 +43,8 @@ export class Progress {
   readonly logFile: string;
   /** What a preview would change: names of resources with the operation. */
   readonly changes = new Map<string, OpType>();
+  /** Whether the deployment has begun to create or replace something. */
+  creates = false;
   private outputsChange = false;
   private readonly log: number;
   private readonly hosts: Host[];
@@ -125,6 +127,7 @@ export class Progress {
       if (!WORK.includes(op)) return;
       if (begun.planning) this.hostOf(urn).planned++;
       else this.hostOf(urn).running.set(nameOf(urn), Date.now());
+      if (!begun.planning && op.startsWith("create")) this.creates = true;
     }
     const failed = event.resOpFailedEvent?.metadata;
     if (failed?.op === "update") this.failedUpdates.push(failed.urn);

@@ -89,15 +89,15 @@ export async function run(name: string, options: Options): Promise<number> {
   });
   progress.print(table(cloud, health));
   if (health.some(({ ok }) => !ok)) return FOUND_PROBLEM;
-  const creates = previews ? [...progress.changes.values()].includes("create") : known.length === 0;
-  if (isLab && creates && !options.skipFirstServer) {
+  if (isLab && progress.creates && !options.skipFirstServer) {
     progress.begin("test servers");
     await firstServers(cloud).catch((error: unknown) => {
       throw new Problem((error as Error).message, { cause: error });
     });
   }
   progress.end();
-  const next = creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
+  const next =
+    progress.creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
   progress.print(`\nThe cloud ${name} is ready.${next}`);
   return 0;
 }

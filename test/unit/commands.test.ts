@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import type { OpType } from "@pulumi/pulumi/automation";
+import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
 import { forThisStack, program } from "../../cli/commands";
 import { withHostOption } from "../../cli/host";
 import { changeLines, Progress } from "../../cli/progress";
@@ -78,6 +78,21 @@ test("what only lacks the id of something that failed is no error of its own", (
     "error: router has a problem: Missing required argument",
     "error: keystone start on ctl1: expected it to answer",
   ]);
+});
+
+test("up knows whether it has created something, also without a preview", (t) => {
+  const progress = new Progress("unit-test-creates", "up", ["cmp1"]);
+  t.teardown(() => {
+    fs.rmSync(path.join(ROOT, path.dirname(progress.logFile)), { recursive: true });
+  });
+  const createsAfter = (op: OpType, planning = false): boolean => {
+    const metadata = { op, urn: "urn::nova-start-cmp1", new: { custom: true } };
+    progress.engine.onEvent({ resourcePreEvent: { metadata, planning } } as EngineEvent);
+    return progress.creates;
+  };
+  t.false(createsAfter("create", true));
+  t.false(createsAfter("update"));
+  t.true(createsAfter("create"));
 });
 
 test("a suggested command is for the stack that the message is about", (t) => {
