@@ -27,7 +27,7 @@ import {
   worstGap,
   WriteClient,
 } from "./lib";
-import { apiClients, Pinger, withServers } from "./watch";
+import { apiClients, Pinger, type Watcher, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
@@ -475,6 +475,7 @@ async function measure(
     setInterval(() => void hostsOf(server).then((count) => counts.push(count)), 2000);
   await fault.inject(lab, host);
   await sleep(event + window * 1000 - Date.now());
+  await untilAllAnswer([...clients.values()]);
   const until = Date.now();
   await Promise.all([...clients.values()].map((client) => client.stop()));
   if (fault.isHardware) await fault.undo?.(lab, host);
@@ -507,6 +508,14 @@ async function measure(
     healthy: end - event,
     by,
   };
+}
+
+/** An outage that outlasts the window is measured to its end, for three more minutes at most. */
+async function untilAllAnswer(clients: readonly Watcher[]): Promise<void> {
+  const since = Date.now();
+  const answers = ({ samples }: Watcher): boolean =>
+    samples.some(({ ok, end }) => ok && end > since);
+  while (!clients.every(answers) && Date.now() < since + HEALTHY_SECONDS * 1000) await sleep(100);
 }
 
 /** The host that the router's packets to the external network take. */

@@ -21,7 +21,7 @@ import {
 
 /** What users of a cloud notice while it changes: failed requests and lost pings. */
 
-interface Watcher {
+export interface Watcher {
   /** In the order in which they were sent. */
   readonly samples: readonly Sample[];
   start(): void;
