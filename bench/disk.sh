@@ -16,11 +16,16 @@ files=$LABDIR/hosts/$host
 disk=$STATE/disk-$LAB-$host
 
 own() {
-  truncate --size "$(($(du -sm "$files/upper" | cut -f1) + 4096))M" "$disk.img"
+  truncate --size "$(($(du -sm --apparent-size "$files/upper" | cut -f1) + 4096))M" "$disk.img"
   mkfs.ext4 -q -m 0 "$disk.img"
   mount --mkdir -o loop "$disk.img" "$disk"
   mv "$files"/{upper,work} "$disk"
   ln -s "$disk"/{upper,work} "$files"
+  # On real hardware an OSD has its own device. In a lab it is a sparse file, which a full disk would corrupt.
+  local osd
+  for osd in "$disk"/upper/var/lib/ceph/osd/*/block; do
+    [[ ! -f $osd ]] || fallocate --length "$(stat -c %s "$osd")" "$osd"
+  done
 }
 
 shared() {
