@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { eventually } from "../../tools/openstack";
-import { freePort } from "./support/runner";
+import { freePort, until } from "./support/runner";
 
 // components/hosts/watchdog/watchdog.py with real processes. Each has a file with its process id, as MariaDB has.
 
@@ -44,19 +44,18 @@ class Room {
   }
 
   /** Waits for a whole line of the watchdog, which can arrive after the daemon has ended. */
-  report(): Promise<string> {
-    const line = (): string | undefined => /^.*(?=\n)/.exec(this.said)?.[0];
-    return eventually("a line of the watchdog", 30, () => Promise.resolve(line()), 100);
+  async report(): Promise<string> {
+    await until("a line of the watchdog", () => this.said.includes("\n"), 30);
+    return this.said.split("\n")[0]!;
   }
 
   /** A command for `needs` that counts how often the watchdog looks at a daemon, and then runs `more`. */
-  counter(more = ""): { needs: string[]; looks: (count: number) => Promise<true> } {
+  counter(more = ""): { needs: string[]; looks: (count: number) => Promise<void> } {
     const file = path.join(fs.mkdtempSync(path.join(this.folder, "looks-")), "count");
     fs.writeFileSync(file, "");
-    const looks = (count: number): Promise<true> => {
+    const looks = (count: number): Promise<void> => {
       const goal = fs.statSync(file).size + count;
-      const reached = (): true | undefined => fs.statSync(file).size >= goal || undefined;
-      return eventually(`${count} more looks`, 60, () => Promise.resolve(reached()), 100);
+      return until(`${count} more looks`, () => fs.statSync(file).size >= goal, 60);
     };
     return { needs: ["sh", "-c", `echo >>${file}; ${more}`], looks };
   }
