@@ -22,7 +22,7 @@ import { Guests } from "../../tools/guests";
 import { onHost } from "../../tools/hosts";
 import { eventually, type Json, OpenStack } from "../../tools/openstack";
 import { cloudFolder, ROOT } from "../../tools/stack";
-import { CommandLines, machineState, type Residue } from "./support/machine";
+import { CommandLines, initialState, machineState, type Residue } from "./support/machine";
 import { reach } from "./reach";
 import { createStack, WrittenVolume } from "./services";
 
@@ -42,7 +42,7 @@ let lab: Lab;
 let deployment: CommandLines;
 
 test.before(() => {
-  before = machineState(STACK);
+  before = initialState(STACK);
   scratch = new Scratch(STACK, committed("10.82."));
   deployment = new CommandLines();
 });

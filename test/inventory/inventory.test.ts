@@ -9,7 +9,7 @@ import { withoutSecrets } from "../../tools/report/room";
 import { cloudFolder, ROOT } from "../../tools/stack";
 import { type Options, stackFileText, SEED } from "../fixtures/config/fixtures";
 
-import { machineState, type Residue } from "../cloud/support/machine";
+import { initialState, machineState, type Residue } from "../cloud/support/machine";
 import { FAULTS, PREFIX, written } from "./faults";
 import { Machines } from "./support/machines";
 
@@ -29,7 +29,7 @@ let metal: Scratch;
 let options: Options;
 
 test.before(async () => {
-  before = machineState(RACKS);
+  before = initialState(RACKS);
   machines = await Machines.open(RACKS, PREFIX);
   await machines.rack();
   options = machines.inventory();

@@ -4,6 +4,14 @@ import * as fs from "node:fs";
 /** What a lab could leave behind on the machine: everything that `destroy` has to take away. */
 export type Residue = Readonly<Record<string, readonly string[]>>;
 
+const STATE = "/var/lib/openstack-ha";
+
+/** The state that `destroy` has to restore. It removes the labs' folder when that is empty, even if it was there before. */
+export function initialState(lab: string): Residue {
+  if (fs.existsSync(STATE) && fs.readdirSync(STATE).length === 0) fs.rmdirSync(STATE);
+  return machineState(lab);
+}
+
 /** @param lab Name of the lab: its processes are in a cgroup of that name, or name it. */
 export function machineState(lab: string): Residue {
   return {
@@ -19,9 +27,7 @@ export function machineState(lab: string): Residue {
     links: run("ip", "-brief", "link").map((line) => line.split(/\s+/)[0] ?? ""),
     nftables: fs.existsSync("/usr/sbin/nft") ? run("/usr/sbin/nft", "list", "ruleset") : [],
     cgroups: run("find", "/sys/fs/cgroup", "-type", "d", "-name", "osha*"),
-    files: ["/var/lib/openstack-ha", "/run/openstack-ha", "/etc/openstack-ha"].filter((path) =>
-      fs.existsSync(path),
-    ),
+    files: [STATE, "/run/openstack-ha", "/etc/openstack-ha"].filter((path) => fs.existsSync(path)),
   };
 }
 
