@@ -177,7 +177,8 @@ function broker(t: ExecutionContext, data: boolean): Room {
   if (data) r.write("host/mnesia/rabbit@ctl2/x", "");
   const up = ["rabbit@ctl1", "rabbit@ctl2", "rabbit@ctl3"];
   const status = (running: string[]): string =>
-    JSON.stringify({ disk_nodes: up, running_nodes: running, partitions: [], alarms: [] });
+    JSON.stringify({ disk_nodes: up, running_nodes: running, partitions: 0, alarms: 0 });
+  r.program("erl_call", `echo '${status(up)}'`);
   r.write(
     "host/queues",
     JSON.stringify([{ name: "q", type: "quorum", members: ["rabbit@ctl1", "rabbit@ctl3"] }]),
