@@ -22,6 +22,7 @@ import {
   seconds,
   sleep,
   Table,
+  untilCalm,
   untilHealthy,
   vipHolder,
   worstGap,
@@ -359,7 +360,7 @@ async function main(): Promise<void> {
       try {
         while (rounds.length < Number(option("rounds", "1"))) {
           await moveTo(hit!, lab, servers, pinged);
-          await eventually("a processor with time to spare", 300, () => Promise.resolve(isCalm()));
+          await untilCalm();
           const round = await measure(lab, fault, pinged, writes);
           rounds.push(round);
           console.error(
@@ -387,12 +388,6 @@ async function victim(lab: Lab, { on }: Fault): Promise<HostConfig> {
   if (on === "writer") return hostsWith(lab.cloud, "controller")[0]!;
   const name = await (on === "gateway" ? gateway(lab) : vipHolder(lab));
   return lab.cloud.hosts.find((host) => host.name === name)!;
-}
-
-/** The checks of the last round keep a small machine busy for a while. */
-function isCalm(): true | undefined {
-  const [, waiting] = /avg10=(\S+)/.exec(fs.readFileSync("/proc/pressure/cpu", "utf8"))!;
-  return Number(waiting) < 50 || undefined;
 }
 
 /** A server that was evacuated has to be back for the next fault of its host. */

@@ -1,8 +1,9 @@
+import * as fs from "node:fs";
 import * as http from "node:http";
 import * as https from "node:https";
 import { parseArgs } from "node:util";
 import type { Cloud } from "../config";
-import { type OpenStack, tokenRequest } from "../tools/openstack";
+import { eventually, type OpenStack, tokenRequest } from "../tools/openstack";
 import { onHost } from "../tools/hosts";
 import { collect } from "../tools/process";
 import { healthWithin, problems } from "../tools/status";
@@ -71,6 +72,14 @@ export async function untilHealthy(lab: Lab, limitSeconds: number): Promise<numb
   const wrong = problems(await healthWithin(lab.cloud, limitSeconds));
   if (wrong.length === 0) return Date.now() - start;
   throw new Error(`not healthy after ${limitSeconds} s: ${wrong.join("; ")}`);
+}
+
+/** The checks of the last round keep a small machine busy for a while. */
+export async function untilCalm(): Promise<void> {
+  await eventually("a processor with time to spare", 300, () => {
+    const [, waiting] = /avg10=(\S+)/.exec(fs.readFileSync("/proc/pressure/cpu", "utf8"))!;
+    return Promise.resolve(Number(waiting) < 50 || undefined);
+  });
 }
 
 export interface Sample {
