@@ -28,7 +28,7 @@ import {
   worstGap,
   WriteClient,
 } from "./lib";
-import { apiClients, Pinger, type Watcher, withServers } from "./watch";
+import { apiClients, Pinger, stopWhenAllAnswer, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
@@ -303,6 +303,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
       heals: "Galera copies the database from another member",
       inject: shell("pkill -KILL -x mariadbd; rm -rf /var/lib/mysql/*"),
     },
+    {
+      name: "a controller loses its RabbitMQ files",
+      heals: "RabbitMQ joins as a new node",
+      inject: shell(
+        "systemctl kill --signal=KILL rabbitmq-server; rm -rf /var/lib/rabbitmq/mnesia",
+      ),
+    },
     { ...hang("corosync.service"), heals: FENCED },
     ...[
       ...["haproxy.service", "mariadbd", "rabbitmq-server.service", "keystone.service"],
@@ -470,9 +477,7 @@ async function measure(
     setInterval(() => void hostsOf(server).then((count) => counts.push(count)), 2000);
   await fault.inject(lab, host);
   await sleep(event + window * 1000 - Date.now());
-  await untilAllAnswer([...clients.values()]);
-  const until = Date.now();
-  await Promise.all([...clients.values()].map((client) => client.stop()));
+  const until = await stopWhenAllAnswer(clients);
   if (fault.isHardware) await fault.undo?.(lab, host);
   const { gap, lost } = await sent;
   const worst = worstGap(clients, event, until);
@@ -503,14 +508,6 @@ async function measure(
     healthy: end - event,
     by,
   };
-}
-
-/** An outage that outlasts the window is measured to its end, for three more minutes at most. */
-async function untilAllAnswer(clients: readonly Watcher[]): Promise<void> {
-  const since = Date.now();
-  const answers = ({ samples }: Watcher): boolean =>
-    samples.some(({ ok, end }) => ok && end > since);
-  while (!clients.every(answers) && Date.now() < since + HEALTHY_SECONDS * 1000) await sleep(100);
 }
 
 /** The host that the router's packets to the external network take. */

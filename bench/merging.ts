@@ -17,7 +17,7 @@ import {
   worstGap,
   WriteClient,
 } from "./lib";
-import { apiClients } from "./watch";
+import { apiClients, stopWhenAllAnswer } from "./watch";
 
 /**
  * Failover with and without the kernel's same-page merging (KSM), side by side. In every round, the controller that writes to the database
@@ -49,9 +49,7 @@ async function outage(lab: Lab, victim: string): Promise<readonly [string, numbe
   const event = Date.now();
   await power(lab, "off", victim);
   await sleep(40_000);
-  const until = Date.now();
-  await Promise.all([...clients.values()].map((client) => client.stop()));
-  return worstGap(clients, event, until);
+  return worstGap(clients, event, await stopWhenAllAnswer(clients));
 }
 
 async function main(): Promise<void> {

@@ -94,6 +94,18 @@ export async function apiClients(lab: Lab): Promise<[string, Watcher][]> {
   ];
 }
 
+/** Stop when each client has an answer again, or after three minutes: an outage is measured to its end. @returns When that was. */
+export async function stopWhenAllAnswer(clients: ReadonlyMap<string, Watcher>): Promise<number> {
+  const all = [...clients.values()];
+  const since = Date.now();
+  const answers = ({ samples }: Watcher): boolean =>
+    samples.some(({ ok, end }) => ok && end > since);
+  while (!all.every(answers) && Date.now() < since + 180_000) await sleep(100);
+  const until = Date.now();
+  await Promise.all(all.map((client) => client.stop()));
+  return until;
+}
+
 /** @throws Error if a change is pending: it would be part of what is measured. */
 export async function expectNoChange(stack: string): Promise<void> {
   const changed = await changedResources(stack);
