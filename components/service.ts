@@ -89,6 +89,8 @@ export interface Watched {
   readonly command?: readonly string[];
   /** Without what this command asks, the daemon is of no use, and other hosts should do its work. */
   readonly needs?: readonly string[];
+  /** The daemon is killed at once if this command succeeds. */
+  readonly kill_if?: readonly string[];
   /** The same daemon on other hosts. If none of them answers either, it isn't restarted. */
   readonly peers?: readonly string[];
   /** Where its process id is, if it has no unit, or one with other processes. */

@@ -170,8 +170,8 @@ ${joins}`,
 
 // ---- RabbitMQ ---------------------------------------------------------------------------------------------------
 
-/** A cluster whose other nodes know this host's, as a node that does not run until it has joined. */
-function broker(t: ExecutionContext, data: boolean): Room {
+/** A cluster of three, seen from ctl2, which doesn't run until it has joined. `others` run. */
+function broker(t: ExecutionContext, data: boolean, others = ["ctl1", "ctl3"]): Room {
   const r = room(t);
   fs.mkdirSync(r.at("host/mnesia"));
   if (data) r.write("host/mnesia/rabbit@ctl2/x", "");
@@ -187,7 +187,7 @@ function broker(t: ExecutionContext, data: boolean): Room {
   r.program(
     "rabbitmqctl",
     `case "$*" in
-*"--node rabbit@ctl1"*cluster_status*) echo '${status(["rabbit@ctl1", "rabbit@ctl3"])}' ;;
+*"--node rabbit@ctl1"*cluster_status*) echo '${status(others.map((name) => `rabbit@${name}`))}' ;;
 *forget_cluster_node*) echo "$*" >>${r.at("host/forgot")} ;;
 *cluster_status*) echo '${status(up)}' ;;
 *export_definitions*) cat ${r.at("host/definitions")} ;;
@@ -201,38 +201,70 @@ esac
     "rabbitmq-queues",
     `echo "$*" >>${r.at("host/grown")}\necho '[{"name": "q", "type": "quorum", "members": ["rabbit@ctl1", "rabbit@ctl2"]}]' >${r.at("host/queues")}\n`,
   );
+  r.write("host/free", "10000\n");
+  r.write("host/stopped-rabbitmq-copy-queues.service", "");
+  r.program("df", `cat ${r.at("host/free")}`);
+  r.program("logger", 'echo "$3"');
+  r.program("runuser", 'shift 3; "$@"');
+  r.program("systemd-run", '"${@: -3}"');
+  const script = readScript("rabbitmq/rejoin.sh")
+    .replace("/var/lib/rabbitmq/mnesia", r.at("host/mnesia"))
+    .replace("/var/lib/openstack-ha", r.at("host"))
+    .replace(/^accepts\(\).*$/m, "accepts() { [[ $1 == ctl1 ]]; }");
+  r.program("rejoin", r.usePrograms + script);
   return r;
 }
 
+/** What runs before RabbitMQ starts on ctl2. */
+const prepare = (r: Room): { status: number | null; stdout: string; stderr: string } =>
+  spawnSync(r.at("bin/rejoin"), ["prepare", "ctl2", "ctl1", "ctl3"], { encoding: "utf8" });
+
 function brokerStep(r: Room): unknown {
   const script = readScript("rabbitmq/start.sh")
-    .replace("/var/lib/rabbitmq/mnesia", r.at("host/mnesia"))
-    .replace(/^accepts\(\).*$/m, "accepts() { [[ $1 == ctl1 ]]; }")
-    .replace(/^units_running .*$/m, `change "started" touch ${r.at("host/started")}`)
+    .replace(/^units_running .*\n.*$/m, `change "started" touch ${r.at("host/started")}`)
     .replace(/^account_works \|\|.*$/m, "");
   return step({
     step: { service: "rabbitmq", stage: "start", host: "ctl2" },
-    params: { members: ["ctl1", "ctl2", "ctl3"] },
+    params: { members: ["ctl1", "ctl2", "ctl3"], rejoin: r.at("bin/rejoin") },
     script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${script}`,
   });
 }
 
 serial(
-  "a broker with an empty disk is forgotten by another before it starts, and gets its copies",
-  async (t) => {
+  "a broker without data is forgotten by another before it starts, and gets its copies",
+  (t) => {
     const r = broker(t, false);
-    const outcome = await r.apply(brokerStep(r));
-    t.is(said(outcome), "changed: ctl1 forgot the former node, started, copies of 1 queues");
+    t.is(said(prepare(r)), "ctl1 forgot the former node of ctl2");
     t.is(r.read("host/forgot"), "--quiet --node rabbit@ctl1 forget_cluster_node rabbit@ctl2\n");
     t.is(r.read("host/grown"), "grow rabbit@ctl2 all\n");
   },
 );
 
-serial("a broker that has its data is not forgotten, also where it does not run", async (t) => {
+serial("a broker that has its data is not forgotten, and `up` copies what it lacks", async (t) => {
   const r = broker(t, true);
-  t.is(said(await r.apply(brokerStep(r))), "changed: started, copies of 1 queues");
+  t.like(prepare(r), { status: 0, stdout: "" });
   t.false(fs.existsSync(r.at("host/forgot")));
+  t.is(said(await r.apply(brokerStep(r))), "changed: started, copies of 1 queues");
 });
+
+for (const [what, others, keeps] of [
+  ["joins as a new node", ["ctl1", "ctl3"], false],
+  ["keeps its data if the others have no majority", ["ctl1"], true],
+] as const)
+  serial(`a broker with a full disk waits for room, and then ${what}`, (t) => {
+    const r = broker(t, true, [...others]);
+    const has = (file: string): boolean => fs.existsSync(r.at(`host/${file}`));
+    r.write("host/free", "3\n");
+    const refused = prepare(r);
+    t.is(refused.status, 1);
+    t.regex(said(refused), /^expected 512 MiB free .* Fix: make room/);
+    t.true(has("mnesia/rabbit@ctl2/x"));
+    r.write("host/free", "10000\n");
+    t.is(prepare(r).status, 0);
+    t.is(has("mnesia/rabbit@ctl2/x"), keeps);
+    t.is(has("forgot"), !keeps);
+    t.is(has("rabbitmq-disk-was-full"), keeps, "a later start repairs it");
+  });
 
 serial("a policy that another host's step takes away first is gone, and no error", async (t) => {
   const r = broker(t, true);

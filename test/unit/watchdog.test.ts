@@ -128,3 +128,16 @@ test("a daemon without what it needs is killed, though it works", async (t) => {
   t.true(await eventually("its end", 60, () => ended(busy), 100));
   t.regex(await room.report(), /^busy hangs: no answer to sh for \d+ s; killed$/);
 });
+
+test("a daemon is killed when its command kill_if succeeds, and not while that fails", async (t) => {
+  const room = new Room(t);
+  const busy = room.start("node", "-e", "setInterval(() => 0, 50)");
+  const file = room.pidFile(busy);
+  const { needs, looks } = room.counter(`[ -e ${file}.full ]`);
+  room.watch({ busy: { seconds: 2, kill_if: needs, pid_file: file } });
+  await looks(3);
+  t.is(busy.signalCode, null);
+  fs.writeFileSync(`${file}.full`, "");
+  t.true(await eventually("its end", 30, () => ended(busy), 100));
+  t.regex(await room.report(), /^busy must stop: sh .*; killed$/);
+});

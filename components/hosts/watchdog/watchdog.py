@@ -7,7 +7,8 @@ FILE has the daemons of this host: {"NAME.service": {"seconds": 60, "url": "http
 With a URL, a daemon hangs if it answers nothing for so long, though it has answered before, and one of its peers on other hosts
 answers: otherwise what they all need is at fault. A `command` that asks the daemon is like a URL. Without either, it hangs if it uses
 no CPU time. One that doesn't answer but uses CPU time is busy, and gets PATIENCE times as long. So does one whose command `needs` doesn't
-end. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance.
+end. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance. A daemon is killed at
+once if its command `kill_if` succeeds.
 """
 
 import glob
@@ -48,6 +49,13 @@ def answers(question, seconds):
         connection.close()
 
 
+def succeeds(command, seconds):
+    try:
+        return subprocess.run(command, capture_output=True, check=False, timeout=seconds).returncode == 0
+    except (OSError, subprocess.TimeoutExpired):
+        return False
+
+
 def template_slice(name):
     """Where systemd puts the instances of a template unit."""
     return "system-" + name.partition("@")[0].replace("-", r"\x2d") + ".slice"
@@ -60,9 +68,9 @@ def instances(name):
 
 
 class Daemon:
-    def __init__(self, name, seconds, url=None, command=None, needs=None, peers=(), pid_file=None):
+    def __init__(self, name, seconds, url=None, command=None, needs=None, kill_if=None, peers=(), pid_file=None):
         self.name, self.seconds, self.question, self.peers, self.pid_file = name, seconds, url or command, peers, pid_file
-        self.needs = needs
+        self.needs, self.kill_if = needs, kill_if
         self.group = SLICE + (f"/{name}" if "@" not in name else f"/{template_slice(name)}/{name}")
 
     def run(self):
@@ -81,12 +89,19 @@ class Daemon:
         with open(f"{self.group}/cpu.stat", encoding="ascii") as file:
             return os.stat(self.group).st_ino, int(file.readline().split()[1])
 
-    def kill(self):
-        if self.pid_file:
-            os.kill(self.run()[0], signal.SIGKILL)
-        else:
-            # systemd ends the unit's other processes as the unit wants it: libvirt's servers stay.
-            subprocess.run(["systemctl", "kill", "--kill-whom=main", "--signal=SIGKILL", self.name], check=True, timeout=30)
+    def kill(self, why):
+        """Returns whether it worked."""
+        print(f"{self.name} {why}; killed", flush=True)
+        try:
+            if self.pid_file:
+                os.kill(self.run()[0], signal.SIGKILL)
+            else:
+                # systemd ends the unit's other processes as the unit wants it: libvirt's servers stay.
+                subprocess.run(["systemctl", "kill", "--kill-whom=main", "--signal=SIGKILL", self.name], check=True, timeout=30)
+            return True
+        except (OSError, ValueError, subprocess.SubprocessError) as error:
+            print(f"{self.name}: {error}; next try in {self.seconds / LOOKS:.0f} s", flush=True)
+            return False
 
     def watch(self):
         pause = self.seconds / LOOKS
@@ -102,6 +117,9 @@ class Daemon:
             except (OSError, ValueError):
                 known = None
                 continue
+            if self.kill_if and run == known and succeeds(self.kill_if, pause):
+                self.kill(f"must stop: {' '.join(self.kill_if)}")
+                continue
             idle = idle + 1 if used == before else 0
             before = used
             if useful and (answered or not self.question and idle == 0):
@@ -113,12 +131,8 @@ class Daemon:
             if self.peers and not any(answers(peer, pause) for peer in self.peers):
                 continue
             what = "no answer" if self.question else "no CPU time used" if useful else f"no answer to {self.needs[0]}"
-            print(f"{self.name} hangs: {what} for {silent * pause:.0f} s; killed", flush=True)
-            try:
-                self.kill()
+            if self.kill(f"hangs: {what} for {silent * pause:.0f} s"):
                 known = None
-            except (OSError, ValueError, subprocess.SubprocessError) as error:
-                print(f"{self.name}: {error}; next try in {pause:.0f} s", flush=True)
 
 
 def main():

@@ -1,8 +1,11 @@
 import { type Cloud, hostsWith } from "../../../config";
-import type { Check } from "../../document";
+import { type Check, scriptFile, withParams } from "../../document";
 import type { Host } from "../../hosts/host";
-import { MANAGED, secret } from "../../render";
+import { dropInPath, lines, MANAGED, secret } from "../../render";
 import { type Service, type ServiceFiles, tcp } from "../../service";
+
+const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
+const DROP_IN = dropInPath("rabbitmq-server");
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
 const check: Check = (cloud) => ({
@@ -25,7 +28,7 @@ export const rabbitmq: Service = {
   ports: [tcp(4369, "Erlang port mapper"), tcp(5672, "AMQP"), tcp(25672, "Erlang distribution")],
   impacts: [
     {
-      files: ["/etc/rabbitmq/rabbitmq.conf", "/etc/rabbitmq/rabbitmq-env.conf"],
+      files: ["/etc/rabbitmq/rabbitmq.conf", "/etc/rabbitmq/rabbitmq-env.conf", DROP_IN],
       how: "restarts",
       what: "RabbitMQ",
       turns: true,
@@ -33,13 +36,13 @@ export const rabbitmq: Service = {
       apiCallsMayFail: true,
     },
   ],
-  watched: { "rabbitmq-server.service": { seconds: 10 } },
+  watched: { "rabbitmq-server.service": { seconds: 10, kill_if: [REJOIN, "disk-is-full"] } },
   check,
   stages: {
     configure: { content: ({ cloud, host }) => ({ files: rabbitmqFiles(cloud, host) }) },
     start: {
       content: ({ cloud, host }) => ({
-        ...check(cloud, host),
+        ...withParams(check(cloud, host), { rejoin: REJOIN }),
         secrets: ["rabbitmq-openstack"],
         script: "rabbitmq/start.sh",
       }),
@@ -49,7 +52,17 @@ export const rabbitmq: Service = {
 
 function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): ServiceFiles {
   const owned = { owner: "rabbitmq", group: "rabbitmq" };
+  const others = hostsWith(cloud, "controller")
+    .map(({ name }) => name)
+    .filter((name) => name !== host.name);
   return {
+    [REJOIN]: { content: scriptFile("rabbitmq/rejoin.sh"), mode: "0755" },
+    [DROP_IN]: {
+      content: lines(
+        "[Service]",
+        [`ExecStartPre=+${REJOIN} prepare`, host.name, ...others].join(" "),
+      ),
+    },
     "/etc/rabbitmq/enabled_plugins": { content: "[].\n" },
     "/etc/rabbitmq/rabbitmq-env.conf": { content: rabbitmqEnv(cloud, host) },
     "/etc/rabbitmq/rabbitmq.conf": {
@@ -78,7 +91,7 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     default_pass: secret("rabbitmq-openstack"),
     default_queue_type: "quorum",
     default_user: "openstack",
-    // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ fails.
+    // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
     "disk_free_limit.absolute": "0",
     "listeners.tcp.1": `${host.addresses.management}:5672`,
     // Milliseconds between two looks for dead members (RabbitMQ's own: 5000). Until one is found, its queues have no leader.

@@ -4,33 +4,8 @@
 
 ready() { verify; }
 
-# A reinstalled host has no data. The others still know its former node, and would not let a new one of its name join: it would form a
-# cluster of its own.
-data=/var/lib/rabbitmq/mnesia
 me=rabbit@$STEP_HOST
-has_data() { [[ -n $(find "$data" -mindepth 1 -print -quit 2>/dev/null) ]]; }
-others() { param members | grep -vxF "$STEP_HOST"; }
-accepts() { timeout 2 bash -c ">/dev/tcp/$1/5672" 2>/dev/null; }
-# knows_former_node HOST: and not as a running one.
-knows_former_node() {
-  timeout 30 rabbitmqctl --quiet --node "rabbit@$1" --formatter json cluster_status 2>/dev/null </dev/null |
-    jq -e --arg me "$me" '(.disk_nodes | index($me)) and (.running_nodes | index($me) | not)' >/dev/null
-}
-# Its queues then have no copy here, either.
-forget_former_node() {
-  timeout 120 rabbitmqctl --quiet --node "rabbit@$1" forget_cluster_node "$me" </dev/null >/dev/null ||
-    fail "expected $1 to forget the former node of $STEP_HOST, got an error from rabbitmqctl forget_cluster_node. Fix: see the log"
-}
-# Where none runs, RabbitMQ's tools start a port mapper of their own, and then the service's cannot start.
-port_mapper() { systemctl is-active --quiet epmd.socket || { ! checking && systemctl start epmd.socket; }; }
-if ! has_data && port_mapper; then
-  while IFS= read -r other; do
-    if accepts "$other" && knows_former_node "$other"; then
-      change "$other forgot the former node" forget_former_node "$other"
-      break
-    fi
-  done < <(others)
-fi
+rejoin() { "$(param rejoin)" "$1" "$STEP_HOST"; }
 
 # The cluster has a majority without this node. Where it does not answer, a restart takes nothing.
 healthy() {
@@ -43,7 +18,8 @@ healthy() {
   }
 }
 
-units_running rabbitmq-server.service /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/rabbitmq-env.conf /var/lib/rabbitmq/.erlang.cookie
+units_running rabbitmq-server.service /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/rabbitmq-env.conf /var/lib/rabbitmq/.erlang.cookie \
+  /etc/systemd/system/rabbitmq-server.service.d/openstack-ha.conf
 verified "$START_SECONDS"
 
 # password_hash SALT: as RabbitMQ stores it: base64 of the salt (a file of four bytes) and of the SHA-256 of salt and password.
@@ -94,34 +70,8 @@ while IFS=$'\t' read -r vhost policy; do
 done < <(policies)
 
 # Queues that were created while this node was not in the cluster have no copy here.
-# queues_elsewhere: type and name of each.
-queues_elsewhere() {
-  timeout 60 rabbitmqctl --quiet --formatter json list_queues name type members </dev/null 2>/dev/null |
-    jq -r --arg me "$me" '.[] | select(.type | tostring | test("quorum|stream")) | select(.members | index($me) | not) |
-      [(.type | tostring), .name] | @tsv'
-}
-all_copied() {
-  local found
-  found=$(queues_elsewhere) || {
-    echo "RabbitMQ does not list its queues"
-    return 1
-  }
-  [[ -z $found ]] || {
-    echo "$(wc -l <<<"$found") queues have no copy on $STEP_HOST"
-    return 1
-  }
-}
-copy_queues() {
-  local type name
-  # Both commands fail for queues that are deleted meanwhile.
-  timeout 300 rabbitmq-queues grow "$me" all </dev/null >/dev/null || true
-  while IFS=$'\t' read -r type name; do
-    # Debian has no wrapper for this one.
-    [[ $type != *stream* ]] || as rabbitmq timeout 60 /usr/lib/rabbitmq/bin/rabbitmq-streams --quiet add_replica "$name" "$me" </dev/null >/dev/null || true
-  done < <(queues_elsewhere)
-  wait_for "$START_SECONDS" "a copy of every queue on $STEP_HOST" all_copied
-}
 if [[ $(jq '.queues | length' "$definitions" 2>/dev/null) != 0 ]]; then
-  missing=$(queues_elsewhere) || missing=
-  [[ -z $missing ]] || change "copies of $(wc -l <<<"$missing") queues" copy_queues
+  missing=$(rejoin missing 2>/dev/null) || missing=
+  [[ -z $missing ]] ||
+    change "copies of $(wc -l <<<"$missing") queues" wait_for "$START_SECONDS" "a copy of every queue on $STEP_HOST" rejoin copy
 fi

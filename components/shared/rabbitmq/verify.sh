@@ -6,9 +6,10 @@
 node_status() {
   HOME=/var/lib/rabbitmq timeout 20 erl_call -R -sname "rabbit@$STEP_HOST" -fetch_stdout -no_result_term -e <<'ERLANG'
 true = rabbit:is_running(),
+Running = rabbit_nodes:list_running(),
 io:put_chars(rabbit_json:encode(#{
-  running_nodes => rabbit_nodes:list_running(),
-  partitions => length(rabbit_node_monitor:partitions()),
+  running_nodes => Running,
+  partitions => length([Node || {Node, [_ | _]} <- rabbit_node_monitor:partitions(Running)]),
   alarms => length(rabbit_alarm:get_alarms())})).
 ERLANG
 }
