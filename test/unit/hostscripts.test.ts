@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync, spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
@@ -170,7 +170,7 @@ ${joins}`,
 
 // ---- RabbitMQ ---------------------------------------------------------------------------------------------------
 
-/** A cluster of three, seen from ctl2, which doesn't run until it has joined. `others` run. */
+/** A cluster of three, seen from ctl2, which doesn't run until it has joined. `others` run. The node `new` is a cluster of its own. */
 function broker(t: ExecutionContext, data: boolean, others = ["ctl1", "ctl3"]): Room {
   const r = room(t);
   fs.mkdirSync(r.at("host/mnesia"));
@@ -188,6 +188,7 @@ function broker(t: ExecutionContext, data: boolean, others = ["ctl1", "ctl3"]): 
     "rabbitmqctl",
     `case "$*" in
 *"--node rabbit@ctl1"*cluster_status*) echo '${status(others.map((name) => `rabbit@${name}`))}' ;;
+*"--node rabbit@new"*cluster_status*) echo '{"disk_nodes": ["rabbit@new"], "running_nodes": ["rabbit@new"]}' ;;
 *forget_cluster_node*) echo "$*" >>${r.at("host/forgot")} ;;
 *cluster_status*) echo '${status(up)}' ;;
 *export_definitions*) cat ${r.at("host/definitions")} ;;
@@ -210,22 +211,22 @@ esac
   const script = readScript("rabbitmq/rejoin.sh")
     .replace("/var/lib/rabbitmq/mnesia", r.at("host/mnesia"))
     .replace("/var/lib/openstack-ha", r.at("host"))
-    .replace(/^accepts\(\).*$/m, "accepts() { [[ $1 == ctl1 ]]; }");
+    .replace(/^accepts\(\).*$/m, "accepts() { [[ $1 != ctl3 ]]; }");
   r.program("rejoin", r.usePrograms + script);
   return r;
 }
 
 /** What runs before RabbitMQ starts on ctl2. */
-const prepare = (r: Room): { status: number | null; stdout: string; stderr: string } =>
-  spawnSync(r.at("bin/rejoin"), ["prepare", "ctl2", "ctl1", "ctl3"], { encoding: "utf8" });
+const prepare = (r: Room, others = ["ctl1", "ctl3"]): SpawnSyncReturns<string> =>
+  spawnSync(r.at("bin/rejoin"), ["prepare", "ctl2", ...others], { encoding: "utf8" });
 
 function brokerStep(r: Room): unknown {
   const script = readScript("rabbitmq/start.sh")
-    .replace(/^units_running .*\n.*$/m, `change "started" touch ${r.at("host/started")}`)
+    .replace(/^units_running .*$/m, `change "started" touch ${r.at("host/started")}`)
     .replace(/^account_works \|\|.*$/m, "");
   return step({
     step: { service: "rabbitmq", stage: "start", host: "ctl2" },
-    params: { members: ["ctl1", "ctl2", "ctl3"], rejoin: r.at("bin/rejoin") },
+    params: { members: ["ctl1", "ctl2", "ctl3"], restart_for: [], rejoin: r.at("bin/rejoin") },
     script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${script}`,
   });
 }
@@ -239,6 +240,13 @@ serial(
     t.is(r.read("host/grown"), "grow rabbit@ctl2 all\n");
   },
 );
+
+serial("a broker without data asks the next controller if one doesn't know it", (t) => {
+  const r = broker(t, false);
+  t.like(prepare(r, ["new"]), { status: 0, stdout: "" });
+  t.false(fs.existsSync(r.at("host/grown")), "a first start has nothing to copy");
+  t.is(said(prepare(r, ["new", "ctl1"])), "ctl1 forgot the former node of ctl2");
+});
 
 serial("a broker that has its data is not forgotten, and `up` copies what it lacks", async (t) => {
   const r = broker(t, true);

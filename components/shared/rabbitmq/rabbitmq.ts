@@ -6,6 +6,8 @@ import { type Service, type ServiceFiles, tcp } from "../../service";
 
 const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
 const DROP_IN = dropInPath("rabbitmq-server");
+const COOKIE = "/var/lib/rabbitmq/.erlang.cookie";
+const SETTINGS = ["/etc/rabbitmq/rabbitmq.conf", "/etc/rabbitmq/rabbitmq-env.conf", DROP_IN];
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
 const check: Check = (cloud) => ({
@@ -28,7 +30,7 @@ export const rabbitmq: Service = {
   ports: [tcp(4369, "Erlang port mapper"), tcp(5672, "AMQP"), tcp(25672, "Erlang distribution")],
   impacts: [
     {
-      files: ["/etc/rabbitmq/rabbitmq.conf", "/etc/rabbitmq/rabbitmq-env.conf", DROP_IN],
+      files: SETTINGS,
       how: "restarts",
       what: "RabbitMQ",
       turns: true,
@@ -42,7 +44,7 @@ export const rabbitmq: Service = {
     configure: { content: ({ cloud, host }) => ({ files: rabbitmqFiles(cloud, host) }) },
     start: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { rejoin: REJOIN }),
+        ...withParams(check(cloud, host), { restart_for: [...SETTINGS, COOKIE], rejoin: REJOIN }),
         secrets: ["rabbitmq-openstack"],
         script: "rabbitmq/start.sh",
       }),
@@ -71,7 +73,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
       ...owned,
       owner: "root",
     },
-    "/var/lib/rabbitmq/.erlang.cookie": {
+    [COOKIE]: {
       content: secret("rabbitmq-cookie"),
       mode: "0400",
       ...owned,

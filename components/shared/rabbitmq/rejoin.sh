@@ -43,6 +43,9 @@ prepare() {
     if jq -e --arg me "$me" '.disk_nodes | index($me)' <<<"$status" >/dev/null; then
       ctl 120 --node "rabbit@$other" forget_cluster_node "$me"
       log "$other forgot the former node of $host"
+    elif [[ ! -e $was_full ]]; then
+      # A first start, or that controller was reinstalled too.
+      continue
     fi
     ! has_data || runuser -u rabbitmq -- find -H "$data" -mindepth 1 -delete
     systemctl is-active --quiet rabbitmq-copy-queues.service ||

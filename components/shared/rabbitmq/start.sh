@@ -18,8 +18,8 @@ healthy() {
   }
 }
 
-units_running rabbitmq-server.service /etc/rabbitmq/rabbitmq.conf /etc/rabbitmq/rabbitmq-env.conf /var/lib/rabbitmq/.erlang.cookie \
-  /etc/systemd/system/rabbitmq-server.service.d/openstack-ha.conf
+mapfile -t files < <(param restart_for)
+units_running rabbitmq-server.service "${files[@]}"
 verified "$START_SECONDS"
 
 # password_hash SALT: as RabbitMQ stores it: base64 of the salt (a file of four bytes) and of the SHA-256 of salt and password.
