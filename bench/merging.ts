@@ -74,6 +74,7 @@ async function main(): Promise<void> {
       table.row(isOn ? "on" : "off", saved.toFixed(1), `${seconds(time)} (${client})`);
       await untilHealthy(lab, 600);
     }
+  await setMerging(true);
 }
 
 program(main);

@@ -273,14 +273,15 @@ cg_remove() {
 }
 
 # --- memory --------------------------------------------------------------------------------------
-# The hosts run the same daemons. The kernel merges pages that are equal (KSM), which saves a third of the memory. So that daemons have equal
+# The hosts run the same daemons. The kernel merges pages that are equal (KSM), which saves a fifth of the memory. So that daemons have equal
 # pages, a lab's hosts have neither random addresses nor random hashes.
 
 # Linux 6.4 merges pages of processes that don't ask for it themselves.
 has_ksm() { [[ -e /sys/kernel/mm/ksm/general_profit && -w /sys/kernel/mm/ksm/run ]]; }
 
+# 1 is on already, and with 2 someone has separated the pages on purpose.
 merge_pages() {
-  has_ksm && [[ $(</sys/kernel/mm/ksm/run) != 1 ]] || return 0
+  has_ksm && [[ $(</sys/kernel/mm/ksm/run) == 0 ]] || return 0
   { echo 500 >/sys/kernel/mm/ksm/pages_to_scan && echo 1 >/sys/kernel/mm/ksm/run && : >"$STATE/ksm"; } 2>/dev/null || true
 }
 
