@@ -165,6 +165,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
           "option srvtcpka",
           // A client that sends slowly must not occupy a server's thread. Only what fits the buffer is complete before it goes on.
           ...(frontend.patient ? [] : ["option http-buffer-request"]),
+          // No `option abortonclose`: a client that sends and closes would free its slot while the server still works.
           ...(frontend.slots
             ? [
                 `http-request set-priority-class int(1) if { dst ${cloud.vips.public} }`,
