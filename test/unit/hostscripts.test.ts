@@ -226,7 +226,7 @@ function brokerStep(r: Room): unknown {
     .replace(/^account_works \|\|.*$/m, "");
   return step({
     step: { service: "rabbitmq", stage: "start", host: "ctl2" },
-    params: { members: ["ctl1", "ctl2", "ctl3"], restart_for: [], rejoin: r.at("bin/rejoin") },
+    params: { members: ["ctl1", "ctl2", "ctl3"], files: [], rejoin: r.at("bin/rejoin") },
     script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${script}`,
   });
 }

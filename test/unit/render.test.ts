@@ -220,10 +220,10 @@ test("a unit is started again for each file that its configure step writes", (t)
         files.filter((file) => !file.includes("/local/enabled/")).sort(),
         Object.keys(configure.document.files ?? {})
           // Keystone reads its keys as it goes, ssh the keys of other hosts, instance-ha its hosts, and libvirt-guests its files when the
-          // host shuts down.
+          // host shuts down. RabbitMQ's rejoin script is read each time it runs.
           .filter(
             (file) =>
-              !/\/(?:fernet|credential)-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests/.test(
+              !/\/(?:fernet|credential)-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
                 file,
               ),
           )

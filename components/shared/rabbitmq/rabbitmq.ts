@@ -7,7 +7,13 @@ import { type Service, type ServiceFiles, tcp } from "../../service";
 const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
 const DROP_IN = dropInPath("rabbitmq-server");
 const COOKIE = "/var/lib/rabbitmq/.erlang.cookie";
-const SETTINGS = ["/etc/rabbitmq/rabbitmq.conf", "/etc/rabbitmq/rabbitmq-env.conf", DROP_IN];
+const PLUGINS = "/etc/rabbitmq/enabled_plugins";
+const SETTINGS = [
+  "/etc/rabbitmq/rabbitmq.conf",
+  "/etc/rabbitmq/rabbitmq-env.conf",
+  PLUGINS,
+  DROP_IN,
+];
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
 const check: Check = (cloud) => ({
@@ -44,7 +50,7 @@ export const rabbitmq: Service = {
     configure: { content: ({ cloud, host }) => ({ files: rabbitmqFiles(cloud, host) }) },
     start: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { restart_for: [...SETTINGS, COOKIE], rejoin: REJOIN }),
+        ...withParams(check(cloud, host), { files: [...SETTINGS, COOKIE], rejoin: REJOIN }),
         secrets: ["rabbitmq-openstack"],
         script: "rabbitmq/start.sh",
       }),
@@ -65,7 +71,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
         [`ExecStartPre=+${REJOIN} prepare`, host.name, ...others].join(" "),
       ),
     },
-    "/etc/rabbitmq/enabled_plugins": { content: "[].\n" },
+    [PLUGINS]: { content: "[].\n" },
     "/etc/rabbitmq/rabbitmq-env.conf": { content: rabbitmqEnv(cloud, host) },
     "/etc/rabbitmq/rabbitmq.conf": {
       content: rabbitmqConf(cloud, host),

@@ -18,7 +18,7 @@ healthy() {
   }
 }
 
-mapfile -t files < <(param restart_for)
+mapfile -t files < <(param files)
 units_running rabbitmq-server.service "${files[@]}"
 verified "$START_SECONDS"
 
