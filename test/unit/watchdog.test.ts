@@ -9,7 +9,14 @@ import { freePort, until } from "./support/runner";
 // components/hosts/watchdog/watchdog.py with real processes. Each has a file with its process id, as MariaDB has.
 
 const PROGRAM = path.join(__dirname, "../../components/hosts/watchdog/watchdog.py");
-const SERVER = `require("http").createServer((_, answer) => answer.end()).listen(PORT, "127.0.0.1")`;
+// After a request for /1000, it answers 1000 ms late and uses CPU time.
+const SERVER = `let delay = 0;
+require("http").createServer(({ url }, answer) => {
+  setTimeout(() => answer.end(), delay);
+  if (url === "/") return;
+  delay = Number(url.slice(1));
+  setInterval(() => 0, 50);
+}).listen(PORT, "127.0.0.1")`;
 
 class Room {
   private readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-watchdog-"));
@@ -97,6 +104,23 @@ test("a server that hangs is killed, if another host's answers", async (t) => {
   await looks(6);
   t.is(lonely.child.signalCode, null, "nobody answers: the cause is elsewhere");
   t.is(peer.child.signalCode, null);
+});
+
+test("a busy server is left alone if it answers late, and killed if it never does", async (t) => {
+  const room = new Room(t);
+  const [late, never] = [await server(room), await server(room)];
+  const { needs, looks } = room.counter();
+  room.watch({
+    late: { seconds: 2, url: late.url, needs, pid_file: room.pidFile(late.child) },
+    never: { seconds: 2, url: never.url, pid_file: room.pidFile(never.child) },
+  });
+  await looks(5);
+  await fetch(`${late.url}1500`);
+  await fetch(`${never.url}600000`);
+  t.true(await eventually("its end", 60, () => ended(never.child), 100));
+  t.regex(await room.report(), /^never hangs: no answer for \d+ s; killed$/);
+  await looks(6);
+  t.is(late.child.signalCode, null);
 });
 
 test("a daemon without a URL is killed if it uses no CPU time, and left alone otherwise", async (t) => {

@@ -7,8 +7,8 @@ FILE has the daemons of this host: {"NAME.service": {"seconds": 60, "url": "http
 With a URL, a daemon hangs if it answers nothing for so long, though it has answered before, and one of its peers on other hosts
 answers: otherwise what they all need is at fault. A `command` that asks the daemon is like a URL. Without either, it hangs if it uses
 no CPU time. One that doesn't answer but uses CPU time is busy, and gets PATIENCE times as long. So does one whose command `needs` doesn't
-end. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance. A daemon is killed at
-once if its command `kill_if` succeeds.
+end. Late answers count too. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance. A daemon is
+killed at once if its command `kill_if` succeeds.
 """
 
 import glob
@@ -22,6 +22,7 @@ import sys
 import threading
 import time
 import urllib.parse
+from concurrent import futures
 
 # It is looked at so often before it counts as hanging. Looks are counted, not seconds: after a pause of the whole host all is quiet.
 LOOKS = 3
@@ -107,11 +108,16 @@ class Daemon:
         pause = self.seconds / LOOKS
         known = before = None
         silent = idle = 0
+        # Questions stay open over several looks: an overloaded daemon answers all of them, but each one late.
+        pool, asked = futures.ThreadPoolExecutor(PATIENCE * LOOKS + 1), set()
         while True:
             began = time.monotonic()
-            answered = self.question is not None and answers(self.question, pause)
+            if self.question:
+                asked.add(pool.submit(answers, self.question, PATIENCE * self.seconds))
             useful = self.needs is None or answers(self.needs, pause)
             time.sleep(max(0.0, began + pause - time.monotonic()))
+            ended, asked = futures.wait(asked, timeout=0)
+            answered = any(each.result() for each in ended)
             try:
                 run, used = self.run()
             except (OSError, ValueError):
