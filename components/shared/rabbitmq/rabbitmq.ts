@@ -13,6 +13,7 @@ const SETTINGS = [
   "/etc/rabbitmq/rabbitmq-env.conf",
   PLUGINS,
   DROP_IN,
+  COOKIE,
 ];
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
@@ -50,7 +51,7 @@ export const rabbitmq: Service = {
     configure: { content: ({ cloud, host }) => ({ files: rabbitmqFiles(cloud, host) }) },
     start: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { files: [...SETTINGS, COOKIE], rejoin: REJOIN }),
+        ...withParams(check(cloud, host), { files: SETTINGS, rejoin: REJOIN }),
         secrets: ["rabbitmq-openstack"],
         script: "rabbitmq/start.sh",
       }),
