@@ -311,6 +311,14 @@ async function faults(lab: Lab): Promise<Fault[]> {
       ),
     },
     { ...hang("corosync.service"), heals: FENCED },
+    {
+      name: "pacemaker hangs",
+      heals: "the watchdog, then fencing",
+      seconds: 300,
+      // All its daemons, but not MariaDB, which is in the same unit.
+      inject: shell("pkill -STOP ^pacemaker"),
+      undo: shell("pkill -CONT ^pacemaker"),
+    },
     ...[
       ...["haproxy.service", "mariadbd", "rabbitmq-server.service", "keystone.service"],
       ...["corosync.service", "pacemaker.service", "ceph-mon@*", "ceph-osd@*"],
@@ -320,7 +328,9 @@ async function faults(lab: Lab): Promise<Fault[]> {
       heals: daemon.includes("corosync") ? FENCED : "systemd or Pacemaker",
       inject: signal(daemon, "KILL"),
     })),
-    ...ofController.map((daemon) => hang(daemon)),
+    ...ofController
+      .filter((daemon) => daemon !== "pacemaker.service")
+      .map((daemon) => hang(daemon)),
     ...(await daemons(lab, compute!))
       .filter((daemon) => !ofController.includes(daemon))
       .map((daemon) => hang(daemon, "compute")),
@@ -353,7 +363,12 @@ interface Round {
 async function main(): Promise<void> {
   const lab = await openHealthyLab();
   const only = new RegExp(option("only", ""));
-  const chosen = (await faults(lab)).filter(({ name }) => only.test(name));
+  const all = await faults(lab);
+  const chosen = all.filter(({ name }) => only.test(name));
+  if (chosen.length === 0)
+    throw new Error(
+      `--only ${only.source} matches no fault of this lab. Fix: choose from\n${all.map(({ name }) => `  ${name}`).join("\n")}`,
+    );
   const table = new Table(HEADS, [44, 22, 15, 18, 12, 4, 13]);
   await withServers(lab, async (servers) => {
     const [hit, spared] = hostsWith(lab.cloud, "compute").map(({ name }) => name);

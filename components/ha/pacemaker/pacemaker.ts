@@ -41,6 +41,8 @@ export const pacemaker: Service = {
   // pcsd is not needed: it listens on the network and takes half a gigabyte of memory.
   disabled: ["pcsd-ruby.service", "pcsd.service"],
   units: ["corosync.service", "pacemaker.service"],
+  // pacemakerd watches the other daemons of Pacemaker. The unit's CPU time says nothing: MariaDB runs in it.
+  watched: { "pacemaker.service": { seconds: 10, command: ["crmadmin", "--pacemakerd"] } },
   ports: [
     udp(5405, "Corosync (knet)"),
     { ...tcp(443, "Redfish, to the BMCs"), listens: false },

@@ -70,32 +70,31 @@ export const watchdog: Service = {
 /** The daemons of a host. */
 function watched({ cloud, host }: Target): Record<string, Watched> {
   return Object.fromEntries(
-    servicesOf(cloud, host)
-      .filter(({ name }) => name !== "pacemaker")
-      .flatMap((service) => {
-        const peers = hostsRunning(cloud, service);
-        const others = peers.filter(({ name }) => name !== host.name);
-        const behind = (service.frontends ?? []).flatMap(({ unit, port, check, costlyCheck }) => {
-          const url = (each: (typeof peers)[number]): string =>
-            `http://${each.addresses.management}:${port}${costlyCheck ? "/" : check}`;
-          const how = {
-            seconds: costlyCheck ? COSTLY : SILENT,
-            url: url(host),
-            peers: others.map(url),
-          };
-          return unit ? [[`${unit}.service`, how]] : [];
-        });
-        const all = [
-          ...(service.units ?? [])
-            .filter((unit) => unit.endsWith(".service"))
-            .map((unit) => [unit, { seconds: IDLE }]),
-          ...behind,
-          ...Object.entries(service.watched ?? {}),
-        ] as [string, Watched][];
-        // All clients wait for the HAProxy that has the VIP.
-        const inTurn = service.mode === "active/active" && service.name !== "haproxy";
-        const turn = inTurn ? peers.findIndex(({ name }) => name === host.name) % 3 : 0;
-        return all.map(([name, how]) => [name, { ...how, seconds: how.seconds + turn * TURN }]);
-      }),
+    servicesOf(cloud, host).flatMap((service) => {
+      const peers = hostsRunning(cloud, service);
+      const others = peers.filter(({ name }) => name !== host.name);
+      const behind = (service.frontends ?? []).flatMap(({ unit, port, check, costlyCheck }) => {
+        const url = (each: (typeof peers)[number]): string =>
+          `http://${each.addresses.management}:${port}${costlyCheck ? "/" : check}`;
+        const how = {
+          seconds: costlyCheck ? COSTLY : SILENT,
+          url: url(host),
+          peers: others.map(url),
+        };
+        return unit ? [[`${unit}.service`, how]] : [];
+      });
+      const all = [
+        ...(service.units ?? [])
+          // If Corosync hangs, the other controllers fence the host.
+          .filter((unit) => unit.endsWith(".service") && unit !== "corosync.service")
+          .map((unit) => [unit, { seconds: IDLE }]),
+        ...behind,
+        ...Object.entries(service.watched ?? {}),
+      ] as [string, Watched][];
+      // All clients wait for the HAProxy that has the VIP.
+      const inTurn = service.mode === "active/active" && service.name !== "haproxy";
+      const turn = inTurn ? peers.findIndex(({ name }) => name === host.name) % 3 : 0;
+      return all.map(([name, how]) => [name, { ...how, seconds: how.seconds + turn * TURN }]);
+    }),
   );
 }
