@@ -465,7 +465,7 @@ const pacemaker = z
     stonithAction: z
       .enum(["reboot", "off"])
       .describe(
-        "What fencing does to a lost host. After `off`, you start it yourself. Default reboot.",
+        "What fencing does to a lost controller. After `off`, you start it yourself. Default reboot.",
       )
       .default("reboot"),
     monitorSeconds: integer(1, 60, 5).describe(
