@@ -28,7 +28,7 @@ import {
   worstGap,
   WriteClient,
 } from "./lib";
-import { apiClients, Pinger, stopWhenAllAnswer, withServers } from "./watch";
+import { apiClients, CHEAP_LISTS, Pinger, stopWhenAllAnswer, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
@@ -61,6 +61,8 @@ interface Fault {
 const FENCED = "fencing restarts the host";
 const EVACUATED = "its servers start on other hosts";
 const MIGRATED = "its servers migrate to other hosts";
+/** The clients start, and the APIs validate their token. */
+const WARM_UP_SECONDS = 5;
 const WINDOW_SECONDS = 30;
 const HEALTHY_SECONDS = 180;
 
@@ -138,16 +140,12 @@ interface LabHost {
   readonly nics: readonly { readonly name: string; readonly peer: string }[];
 }
 
+/** Read once, before the first fault: that takes seconds on a busy machine. */
+let labHosts: readonly LabHost[] = [];
+
 /** All at once: a host that was alone for a second would be fenced. */
-async function link(
-  lab: Lab,
-  names: string[],
-  cut: readonly string[],
-  state: string,
-): Promise<unknown> {
-  const shown = await run("scripts/lab/lab", ["show", lab.stack, "--json"], 60);
-  const { hosts } = JSON.parse(shown) as { hosts: LabHost[] };
-  const nics = hosts
+function link(lab: Lab, names: string[], cut: readonly string[], state: string): Promise<unknown> {
+  const nics = labHosts
     .filter(({ name }) => names.includes(name))
     .flatMap((host) => host.nics.filter(({ name }) => cut.includes(name)));
   return Promise.all(nics.map(({ peer }) => ip(lab, `link set ${peer} ${state}`)));
@@ -225,6 +223,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
       isHardware: true,
     },
     ...networkNames.map((each) => cable(each)),
+    {
+      name: "the external switch port of a controller drops all packets, but has a link",
+      heals: "Pacemaker moves the VIP",
+      inject: cables([NICS.external], "nomaster"),
+      undo: cables([NICS.external], "master br-ext"),
+      isHardware: true,
+    },
     {
       name: "a gateway's cable to the external network is pulled",
       heals: "the next gateway takes over",
@@ -362,6 +367,8 @@ interface Round {
 
 async function main(): Promise<void> {
   const lab = await openHealthyLab();
+  const shown = await run("scripts/lab/lab", ["show", lab.stack, "--json"], 60);
+  labHosts = (JSON.parse(shown) as { hosts: LabHost[] }).hosts;
   const only = new RegExp(option("only", ""));
   const all = await faults(lab);
   const chosen = all.filter(({ name }) => only.test(name));
@@ -436,9 +443,13 @@ class VolumeClient {
   async start(): Promise<void> {
     await this.servers.reached(this.guest);
     const device = await this.servers.attach(this.guest, await this.servers.volume("volume"));
-    const write = `dd if=/dev/zero of=${device} bs=4k count=1 conv=fsync 2>/dev/null`;
-    const loop = `while sleep 0.3; do ${write} && cut -d" " -f1 /proc/uptime >>/tmp/writes; done`;
-    await this.ssh(`sudo sh -c '${loop}' >/dev/null 2>&1 &`);
+    // Only bash's builtins: to start programs that often costs an emulated server a quarter of a core.
+    const loop = `while read -t 0.3 <>/tmp/never; :; do
+        echo 1<>/volume/file && read now _ </proc/uptime && echo $now >>/tmp/writes
+      done`;
+    const mount = `mkfs.vfat ${device}; mkdir /volume; mount -o sync ${device} /volume`;
+    await this.ssh(`sudo sh -ec '${mount}; mkfifo /tmp/never; touch /tmp/writes'`);
+    await this.ssh(`sudo bash -c '${loop}' >/dev/null 2>&1 &`);
   }
 
   /** The longest time in milliseconds without a write since the last call. */
@@ -478,13 +489,13 @@ async function measure(
   const api = await OpenStack.admin(lab.outputs);
   const writes = new WriteClient(api, `fault-${randomBytes(4).toString("hex")}`);
   const pings = new Pinger(server.floating);
-  const clients = new Map([...(await apiClients(lab)), ["writes", writes] as const]);
+  const clients = new Map([...(await apiClients(lab, CHEAP_LISTS)), ["writes", writes] as const]);
   await volume.longestGap();
   for (const client of [...clients.values(), pings]) client.start();
-  const sent = messages(lab, window);
+  const sent = messages(lab, WARM_UP_SECONDS + window);
   // Until it is awaited below.
   sent.catch(() => undefined);
-  await sleep(3000);
+  await sleep(WARM_UP_SECONDS * 1000);
   const event = Date.now();
   const counts: number[] = [];
   const looks =

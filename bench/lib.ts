@@ -176,7 +176,9 @@ export class ListClient extends HttpClient {
   }
 }
 
-/** Writes to the database, by new regions in Keystone's list, and knows which were confirmed. */
+const PROVIDERS = "/resource_providers";
+
+/** Writes to the database, by creating empty resource providers in Placement, and knows which were confirmed. */
 export class WriteClient extends HttpClient {
   private readonly confirmed: string[] = [];
 
@@ -186,27 +188,33 @@ export class WriteClient extends HttpClient {
   ) {
     let count = 0;
     super(() => {
-      const id = `${prefix}-${count++}`;
-      const body = JSON.stringify({ region: { id } });
+      const name = `${prefix}-${count++}`;
+      const body = JSON.stringify({ name });
       const headers = { "content-type": "application/json", "x-auth-token": api.header };
-      const url = `${api.endpoint("identity")}/regions`;
+      const url = `${api.endpoint("placement")}${PROVIDERS}`;
       return {
         url,
         method: "POST",
         headers,
         body,
         good: 201,
-        onGood: () => this.confirmed.push(id),
+        onGood: () => this.confirmed.push(name),
       };
     }, 5000);
   }
 
   /** How many confirmed writes are not there. Tries to remove them all. */
   async lost(): Promise<number> {
-    const regions = await this.api.get<{ id: string }[]>("identity", "/regions", "regions");
-    const found = regions.filter(({ id }) => id.startsWith(this.prefix));
-    await Promise.allSettled(found.map(({ id }) => this.api.remove("identity", `/regions/${id}`)));
-    return this.confirmed.filter((each) => !found.some(({ id }) => id === each)).length;
+    const all = await this.api.get<{ name: string; uuid: string }[]>(
+      "placement",
+      PROVIDERS,
+      "resource_providers",
+    );
+    const found = all.filter(({ name }) => name.startsWith(this.prefix));
+    await Promise.allSettled(
+      found.map(({ uuid }) => this.api.remove("placement", `${PROVIDERS}/${uuid}`)),
+    );
+    return this.confirmed.filter((each) => !found.some(({ name }) => name === each)).length;
   }
 }
 

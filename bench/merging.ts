@@ -17,7 +17,7 @@ import {
   worstGap,
   WriteClient,
 } from "./lib";
-import { apiClients, stopWhenAllAnswer } from "./watch";
+import { apiClients, CHEAP_LISTS, stopWhenAllAnswer } from "./watch";
 
 /**
  * Failover with and without the kernel's same-page merging (KSM), side by side. In every round, the controller that writes to the database
@@ -43,7 +43,7 @@ async function setMerging(isOn: boolean): Promise<void> {
 /** @returns The client that waited longest, and how many milliseconds. */
 async function outage(lab: Lab, victim: string): Promise<readonly [string, number]> {
   const writes = new WriteClient(await OpenStack.admin(lab.outputs), `merging-${Date.now()}`);
-  const clients = new Map([...(await apiClients(lab)), ["writes", writes] as const]);
+  const clients = new Map([...(await apiClients(lab, CHEAP_LISTS)), ["writes", writes] as const]);
   for (const client of clients.values()) client.start();
   await sleep(3000);
   const event = Date.now();

@@ -83,12 +83,16 @@ export class ChangeTable {
   }
 }
 
-export async function apiClients(lab: Lab): Promise<[string, Watcher][]> {
+const USUAL_LISTS = { nova: "/servers", neutron: "/v2.0/networks" };
+/** They read the database too, with a quarter of the CPU time. With the usual ones, a slow machine has no time left for a failover. */
+export const CHEAP_LISTS = { nova: "/flavors", neutron: "/v2.0/address-scopes" };
+
+export async function apiClients(lab: Lab, lists = USUAL_LISTS): Promise<[string, Watcher][]> {
   const api = await OpenStack.admin(lab.outputs);
   return [
     ["token", new TokenClient(lab)],
-    ["nova", new ListClient(api, "compute", "/servers")],
-    ["neutron", new ListClient(api, "network", "/v2.0/networks")],
+    ["nova", new ListClient(api, "compute", lists.nova)],
+    ["neutron", new ListClient(api, "network", lists.neutron)],
     ["cinder", new ListClient(api, "volumev3", "/volumes")],
     ["glance", new ListClient(api, "image", "/v2/images")],
   ];
