@@ -3,8 +3,11 @@ import { type Cloud, hostsWith } from "../../../config";
 import { type Check, scriptFile } from "../../document";
 import type { Fencing } from "../../hosts/fencing";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines, secret, URGENT } from "../../render";
-import { type Service, type ServiceFiles, tcp, udp } from "../../service";
+import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../render";
+import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../service";
+
+const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
+const WATCH_UNIT = unitPath("openstack-ha-external");
 
 /** The host is a clean member of a quorate cluster, fencing works, and nothing is failed on it. */
 const check: Check = () => ({ verify: "pacemaker/verify.sh" });
@@ -31,8 +34,6 @@ export const pacemaker: Service = {
     "fence-agents-virsh",
     "fping",
     "ipmitool",
-    // ocf:heartbeat:ethmonitor does not start without arping.
-    "iputils-arping",
     "pacemaker",
     "pacemaker-cli-utils",
     "pcs",
@@ -65,10 +66,18 @@ export const pacemaker: Service = {
       notice: "nobody",
       apiCallsMayFail: false,
     },
+    {
+      files: [WATCH, WATCH_UNIT],
+      how: "restarts",
+      what: "the check of the external network",
+      turns: true,
+      notice: "nobody",
+      apiCallsMayFail: false,
+    },
   ],
   check,
   stages: {
-    configure: { content: ({ cloud, hosts }) => ({ files: pacemakerFiles(cloud, hosts) }) },
+    configure: { content: (target) => ({ files: pacemakerFiles(target) }) },
     // A cluster with quorum and without resources.
     start: {
       // A reload makes every node read its files again: they have to be the new ones everywhere.
@@ -79,6 +88,7 @@ export const pacemaker: Service = {
         params: {
           members: hostsWith(cloud, "controller").map((host) => host.name),
           options: optionList(cloud),
+          watch_files: [WATCH, WATCH_UNIT],
         },
         script: "pacemaker/start.sh",
       }),
@@ -105,7 +115,7 @@ function optionList(cloud: Cloud): string[] {
   return Object.entries(clusterOptions(cloud)).map(([key, value]) => `${key}=${value}`);
 }
 
-function pacemakerFiles(cloud: Cloud, hosts: readonly Pick<Host, "fencing">[]): ServiceFiles {
+function pacemakerFiles({ cloud, host, hosts }: Target): ServiceFiles {
   return {
     "/etc/corosync/authkey": { content: secret("corosync-authkey"), mode: "0400" },
     "/etc/corosync/corosync.conf": {
@@ -115,6 +125,8 @@ function pacemakerFiles(cloud: Cloud, hosts: readonly Pick<Host, "fencing">[]): 
     // What Pacemaker runs has this too: fence agents, and the database.
     [dropInPath("pacemaker")]: { content: lines("[Service]", URGENT) },
     [SILENT_AGENT]: { content: scriptFile("pacemaker/fence_silent"), mode: "0755" },
+    [WATCH]: { content: scriptFile("pacemaker/watch-external.sh"), mode: "0755" },
+    [WATCH_UNIT]: { content: watchUnit(cloud, host) },
     ...Object.fromEntries(hosts.flatMap(({ fencing }) => Object.entries(fencing?.files ?? {}))),
   };
 }
@@ -166,8 +178,8 @@ function clusterOptions(cloud: Cloud): Record<string, string> {
     "stonith-enabled": "true",
     "stonith-timeout": "60s",
     // The controller sleeps a whole second if its own notes of a lost host are still under way when it asks for the plan
-    // (do_pe_invoke_callback in controld_schedulerd.c); they take 60 to 100 ms.
-    "transition-delay": "200ms",
+    // (do_pe_invoke_callback in controld_schedulerd.c). They take 60 to 100 ms, and 450 ms on a busy host.
+    "transition-delay": "500ms",
   };
 }
 
@@ -183,7 +195,6 @@ function resourcesXml(
     silentDevice(cloud),
     virtualIp(cloud, "internal", "management", hosts),
     virtualIp(cloud, "public", "external", hosts),
-    linkMonitor(hosts),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.
     `  <clone id="haproxy-clone">
 ${primitive(
@@ -239,38 +250,25 @@ function topologyXml(cloud: Cloud): string {
   return section("fencing-topology", levels);
 }
 
-const LINK = "external-link";
+const NO_LINK = "no-external-network";
 /** More than the stickiness of the public VIP: it leaves a host without a link, and stays where it is when the link is back. */
 const LINK_SCORE = 10_000;
 const VIP_STICKINESS = 1000;
 
-/** Notes on each controller whether its external interface has a link. */
-function linkMonitor(hosts: readonly Pick<Host, "name" | "nics">[]): string {
-  const id = LINK;
-  return `  <clone id="${id}-clone">
-${primitive(
-  id,
-  { class: "ocf", provider: "heartbeat", type: "ethmonitor" },
-  // A link that goes down stays down for seconds, so there is no second look.
-  { link_status_only: "true", name: LINK, repeat_count: 1 },
-  [
-    { name: "monitor", interval: "2s", timeout: "20s" },
-    { name: "start", interval: "0s", timeout: "20s" },
-    { name: "stop", interval: "0s", timeout: "20s" },
-  ],
-  {
-    indent: "    ",
-    more: hosts.map(
-      ({ name, nics }) => `      <instance_attributes id="${id}-on-${name}">
-        <rule id="${id}-on-${name}-rule" score="0">
-          <expression id="${id}-on-${name}-expression" attribute="#uname" operation="eq" value="${name}"/>
-        </rule>
-        <nvpair id="${id}-on-${name}-interface" name="interface" value="${nics.external}"/>
-      </instance_attributes>`,
-    ),
-  },
-)}
-  </clone>`;
+/** Pings the router and the other controllers. It waits as long as Corosync does, so that a switch can fail over. */
+function watchUnit(cloud: Cloud, host: Pick<Host, "name">): string {
+  const controllers = hostsWith(cloud, "controller");
+  // A single controller pings itself: its VIP can't move.
+  const others = controllers.filter(({ name }) => name !== host.name || controllers.length === 1);
+  const addresses = [
+    cloud.networks.external.gateway ?? [],
+    others.map((each) => each.addresses.external),
+  ];
+  return programUnit(
+    "Give up the public VIP without the external network",
+    [WATCH, NO_LINK, cloud.corosync.token, ...addresses.flat()].join(" "),
+    URGENT,
+  );
 }
 
 function virtualIp(
@@ -377,7 +375,7 @@ function constraintsXml(cloud: Cloud): string {
     ),
     `  <rsc_location id="vip-public-with-link" rsc="vip-public">
     <rule id="vip-public-with-link-rule" score="${LINK_SCORE}">
-      <expression id="vip-public-with-link-expression" attribute="${LINK}" operation="eq" value="1"/>
+      <expression id="vip-public-with-link-expression" attribute="${NO_LINK}" operation="not_defined"/>
     </rule>
   </rsc_location>`,
     ...vips.map(
@@ -429,11 +427,9 @@ function primitive(
   options: {
     readonly indent?: string;
     readonly meta?: Attributes;
-    /** Parameters that hold on some hosts only. */
-    readonly more?: readonly string[];
   } = {},
 ): string {
-  const { indent = "  ", more = [] } = options;
+  const { indent = "  " } = options;
   const instance = Object.keys(parameters).length
     ? `${indent}  <instance_attributes id="${id}-parameters">
 ${nvpairs(`${id}-parameters`, parameters, `${indent}    `)}
@@ -448,7 +444,7 @@ ${indent}  </instance_attributes>\n`
     })
     .join("\n");
   return `${indent}<primitive id="${id}" ${attributes(agent)}>
-${own}${instance}${more.map((each) => `${each}\n`).join("")}${indent}  <operations>
+${own}${instance}${indent}  <operations>
 ${ops}
 ${indent}  </operations>
 ${indent}</primitive>`;

@@ -44,3 +44,6 @@ majority() {
 }
 
 checking || wait_for "$START_SECONDS" "a quorate cluster of ${members[*]}" majority
+
+mapfile -t watch_files < <(param watch_files)
+units_running openstack-ha-external.service "${watch_files[@]}"

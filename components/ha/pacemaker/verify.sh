@@ -29,11 +29,13 @@ verify() {
       if (value("active") == "true" && value("failed") != "true") running[id]
     }
     /<node .* cached=/ && id ~ /^vip-/ && value("name") == host { vips = vips ", " id }
+    /<node name=/ { node = value("name") }
+    /<attribute name="no-external-network"/ && node == host { cut = ", no answer on the external network" }
     /<failure / && value("node") == host { problem("failed: " value("op_key")) }
     END {
       if (!clean) problem(host " is not a clean member")
       for (i = 1; i <= all; i++) if (!("fence-" nodes[i] in running)) problem("fencing device of " nodes[i] " does not run")
-      print problems ? problems : online " of " all " online" coordinator vips
+      print problems ? problems : online " of " all " online" coordinator vips cut
       exit problems != ""
     }' <<<"$state"
 }
