@@ -3,7 +3,7 @@ import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE } from "../document";
 import type { Host } from "../hosts/host";
 import { type IniSections, lines, MANAGED, secret } from "../render";
-import { memcachedServers } from "../shared/memcached/memcached";
+import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
 
 /** What OpenStack's services have in common: sections of their files, and the units that run them. Pure. */
 
@@ -51,7 +51,8 @@ export function cacheSection(cloud: Cloud): Section {
     // The pool takes a dead memcached out for a while; the plain client fails on it each time.
     backend: "oslo_cache.memcache_pool",
     enabled: true,
-    memcache_dead_retry: 30,
+    // After a short loss of the network all count as dead, and Keystone is several times slower without a cache.
+    memcache_dead_retry: 3,
     memcache_servers: memcachedServers(cloud),
     memcache_socket_timeout: 0.2,
   };
@@ -76,10 +77,10 @@ export function authtokenSection(cloud: Cloud, account: string): Section {
   return {
     ...accountSection(cloud, account),
     interface: "internal",
-    memcache_pool_dead_retry: 30,
+    memcache_pool_dead_retry: 3,
     // keystonemiddleware takes whole seconds.
     memcache_pool_socket_timeout: 1,
-    memcached_servers: memcachedServers(cloud),
+    memcached_servers: LOCAL_MEMCACHED,
     service_token_roles: "service",
     service_token_roles_required: true,
     www_authenticate_uri: keystoneUrl(cloud, "public"),

@@ -1,9 +1,13 @@
 import { type Cloud, hostsWith } from "../../../config";
 import { type Check, withParams } from "../../document";
-import { lines } from "../../render";
+import { dropInPath, lines, URGENT } from "../../render";
 import { type Service, tcp } from "../../service";
 
 const PORT = 11211;
+const files = ["/etc/memcached.conf", dropInPath("memcached")];
+
+/** For values that no other controller has to invalidate. Its clients never wait for a dead host. */
+export const LOCAL_MEMCACHED = `127.0.0.1:${PORT}`;
 
 const check: Check = (_cloud, host) => ({
   params: { address: host.addresses.management },
@@ -16,15 +20,15 @@ export const memcached: Service = {
   roles: ["controller"],
   mode: "active/active",
   manager: "systemd",
-  why: "a cache. Clients spread keys over all of them, and skip a dead one",
-  whenItDies: "clients skip it for 30 s, and compute its values again",
+  why: "a cache. APIs keep validated tokens in the one on their host. Other values are spread over all",
+  whenItDies: "clients skip it for 3 s at a time, and compute its values again",
   health: "answers `version`",
   packages: ["memcached"],
   units: ["memcached.service"],
   ports: [tcp(PORT, "memcached")],
   impacts: [
     {
-      files: ["/etc/memcached.conf"],
+      files,
       how: "restarts",
       what: "memcached",
       turns: true,
@@ -38,10 +42,12 @@ export const memcached: Service = {
     configure: {
       content: ({ cloud, host }) => ({
         files: {
+          // Clients skip it if it answers 0.2 s late, and a busy Keystone then has even more to do.
+          [dropInPath("memcached")]: { content: lines("[Service]", URGENT) },
           "/etc/memcached.conf": {
             content: lines(
               "-u memcache",
-              `-l ${host.addresses.management}`,
+              `-l 127.0.0.1,${host.addresses.management}`,
               `-p ${PORT}`,
               // No UDP: it answers to forged addresses.
               "-U 0",
@@ -55,7 +61,7 @@ export const memcached: Service = {
     start: {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
-          files: ["/etc/memcached.conf"],
+          files,
           units: ["memcached.service"],
         }),
         script: "lib/start-units.sh",
