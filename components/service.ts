@@ -18,12 +18,7 @@ export interface Frontend {
   readonly checkPort?: number;
   /** One server takes all connections, the others are backups: for what must have one writer. */
   readonly singleWriter?: boolean;
-  /**
-   * Checked less often, and watched by its own traffic in between. What every request of the cloud needs (tokens, SQL) is
-   * checked every `haproxy.interMs`, everything else every 2 s, because checks cost CPU at rest.
-   */
-  readonly observed?: boolean;
-  /** While it is up, checked five times less often still: an answer costs a process, or a page drawn for people. */
+  /** Checked every 10 s instead of every 2 s: an answer costs a process, or a page drawn for people. */
   readonly costlyCheck?: boolean;
   /** The check's Host header, if the server answers to no other name. */
   readonly checkHost?: "vip";

@@ -480,7 +480,7 @@ const pacemaker = z
 const haproxy = z
   .strictObject({
     interMs: integer(100, 2000, 500).describe(
-      "Milliseconds between two health checks of Keystone and of the database. Default 500. Other services are checked every 2 s.",
+      "Milliseconds between two health checks of the database. Default 500. Other services are checked every 2 s.",
     ),
     fall: integer(1, 10, 2).describe(
       "Failed checks in a row after which HAProxy stops using a backend. Default 2.",

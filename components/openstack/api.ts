@@ -152,7 +152,6 @@ export function apiService(args: ApiServiceArgs): Service {
       vips: ["internal", "public"],
       mode: "http",
       check: HEALTHCHECK,
-      observed: true,
       ...offer,
     })),
     impacts: [

@@ -173,14 +173,10 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
                 "http-request deny deny_status 413 if { req.body_size,sub(txn.received) gt 0 }",
               ]
             : []),
-        ]
-      : ["option tcplog", "option clitcpka"]),
-    ...(frontend.observed
-      ? [
           // Failed requests reveal a dead server sooner than the next check.
           `default-server ${pace} fastinter 500ms observe layer4 error-limit 2 on-error mark-down`,
         ]
-      : []),
+      : ["option tcplog", "option clitcpka"]),
     "option httpchk",
     `http-check send ${check}`,
     "http-check expect status 200",

@@ -49,7 +49,6 @@ export const horizon: Service = {
       check: "/horizon/auth/login/",
       checkHost: "vip",
       tlsPort: 443,
-      observed: true,
       costlyCheck: true,
     },
   ],

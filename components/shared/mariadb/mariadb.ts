@@ -1,7 +1,7 @@
 import { type Cloud, hostsWith } from "../../../config";
 import { type Check, scriptFile, withParams } from "../../document";
 import type { Host } from "../../hosts/host";
-import { type IniSections, programUnit, unitPath } from "../../render";
+import { type IniSections, programUnit, unitPath, URGENT } from "../../render";
 import { type Service, type ServiceFiles, tcp } from "../../service";
 
 const CHECK_PORT = 9200;
@@ -177,5 +177,7 @@ function checkUnit(host: Pick<Host, "addresses">): string {
     "Health of the Galera node, over HTTP for HAProxy",
     `/usr/local/lib/openstack-ha/galera-check.py ${host.addresses.management} ${CHECK_PORT}`,
     "User=mysql",
+    // If the host dies during a check, HAProxy waits 3 s for the answer. So checks have to be short.
+    URGENT,
   );
 }
