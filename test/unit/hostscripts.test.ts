@@ -750,3 +750,36 @@ test("a host that answers on one of its networks doesn't count as off, a silent 
   r.write("host/answering", "");
   t.is(fence(request).status, 0);
 });
+
+// ---- Failover ---------------------------------------------------------------------------------------------------
+
+test("Pacemaker hears when the external network is silent, and when it answers again", (t) => {
+  const r = room(t);
+  const [pings, calls] = [r.at("host/pings"), r.at("host/calls")];
+  r.write("host/pings", "0\n0\n1\n1\n0\n0\n0\n");
+  r.program("fping", `read -r status <${pings}; sed -i 1d ${pings}; exit "$status"`);
+  // Pacemaker misses the first good news.
+  r.program("attrd_updater", `echo "$3" >>${calls}; (($(wc -l <${calls}) != 4))`);
+  const script = `${r.usePrograms}\nsleep() { [[ -s ${pings} ]] || exit 0; }\n${readScript("pacemaker/watch-external.sh")}`;
+  const log = execFileSync("bash", ["-c", script, "watch", "cut", "500", "10.0.3.1"]);
+  t.is(r.read("host/calls"), "--delete\n--update\n--update\n--delete\n--delete\n");
+  t.is(String(log), "no answer on the external network from any of 10.0.3.1\n");
+});
+
+test("Galera's monitor waits for a member that loses the others after the monitor began, but not for ever", (t) => {
+  const r = room(t);
+  const states = r.at("host/states");
+  r.program("mariadb", `head -n 1 ${states}; sed -i 1d ${states}`);
+  const monitor = (later: string): string => {
+    r.write("host/states", "Primary\n");
+    const agent = `${r.usePrograms}
+      __OCF_ACTION=monitor MYSQL=mariadb
+      sleep() { :; }
+      ${readScript("mariadb/galera-monitor.sh")}
+      cat >${states}
+      $MYSQL -e "show status like 'wsrep_cluster_status'"`;
+    return execFileSync("sh", ["-c", agent], { encoding: "utf8", input: later });
+  };
+  t.is(monitor("non-Primary\nnon-Primary\nPrimary\n"), "Primary\n");
+  t.is(monitor(`${"non-Primary\n".repeat(20)}Primary\n`), "non-Primary\n");
+});
