@@ -109,38 +109,6 @@
       <op id="vip-public-stop-0s" name="stop" interval="0s" timeout="20s"/>
     </operations>
   </primitive>
-  <clone id="external-link-clone">
-    <primitive id="external-link" class="ocf" provider="heartbeat" type="ethmonitor">
-      <instance_attributes id="external-link-parameters">
-        <nvpair id="external-link-parameters-link_status_only" name="link_status_only" value="true"/>
-        <nvpair id="external-link-parameters-name" name="name" value="external-link"/>
-        <nvpair id="external-link-parameters-repeat_count" name="repeat_count" value="1"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-ctl1">
-        <rule id="external-link-on-ctl1-rule" score="0">
-          <expression id="external-link-on-ctl1-expression" attribute="#uname" operation="eq" value="ctl1"/>
-        </rule>
-        <nvpair id="external-link-on-ctl1-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-ctl2">
-        <rule id="external-link-on-ctl2-rule" score="0">
-          <expression id="external-link-on-ctl2-expression" attribute="#uname" operation="eq" value="ctl2"/>
-        </rule>
-        <nvpair id="external-link-on-ctl2-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-ctl3">
-        <rule id="external-link-on-ctl3-rule" score="0">
-          <expression id="external-link-on-ctl3-expression" attribute="#uname" operation="eq" value="ctl3"/>
-        </rule>
-        <nvpair id="external-link-on-ctl3-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <operations>
-        <op id="external-link-monitor-2s" name="monitor" interval="2s" timeout="20s"/>
-        <op id="external-link-start-0s" name="start" interval="0s" timeout="20s"/>
-        <op id="external-link-stop-0s" name="stop" interval="0s" timeout="20s"/>
-      </operations>
-    </primitive>
-  </clone>
   <clone id="haproxy-clone">
     <primitive id="haproxy" class="systemd" type="haproxy">
       <operations>

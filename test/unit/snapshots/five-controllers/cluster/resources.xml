@@ -153,50 +153,6 @@
       <op id="vip-public-stop-0s" name="stop" interval="0s" timeout="20s"/>
     </operations>
   </primitive>
-  <clone id="external-link-clone">
-    <primitive id="external-link" class="ocf" provider="heartbeat" type="ethmonitor">
-      <instance_attributes id="external-link-parameters">
-        <nvpair id="external-link-parameters-link_status_only" name="link_status_only" value="true"/>
-        <nvpair id="external-link-parameters-name" name="name" value="external-link"/>
-        <nvpair id="external-link-parameters-repeat_count" name="repeat_count" value="1"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-alpha">
-        <rule id="external-link-on-alpha-rule" score="0">
-          <expression id="external-link-on-alpha-expression" attribute="#uname" operation="eq" value="alpha"/>
-        </rule>
-        <nvpair id="external-link-on-alpha-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-bravo-2">
-        <rule id="external-link-on-bravo-2-rule" score="0">
-          <expression id="external-link-on-bravo-2-expression" attribute="#uname" operation="eq" value="bravo-2"/>
-        </rule>
-        <nvpair id="external-link-on-bravo-2-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-charlie">
-        <rule id="external-link-on-charlie-rule" score="0">
-          <expression id="external-link-on-charlie-expression" attribute="#uname" operation="eq" value="charlie"/>
-        </rule>
-        <nvpair id="external-link-on-charlie-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-delta">
-        <rule id="external-link-on-delta-rule" score="0">
-          <expression id="external-link-on-delta-expression" attribute="#uname" operation="eq" value="delta"/>
-        </rule>
-        <nvpair id="external-link-on-delta-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <instance_attributes id="external-link-on-echo">
-        <rule id="external-link-on-echo-rule" score="0">
-          <expression id="external-link-on-echo-expression" attribute="#uname" operation="eq" value="echo"/>
-        </rule>
-        <nvpair id="external-link-on-echo-interface" name="interface" value="ext0"/>
-      </instance_attributes>
-      <operations>
-        <op id="external-link-monitor-2s" name="monitor" interval="2s" timeout="20s"/>
-        <op id="external-link-start-0s" name="start" interval="0s" timeout="20s"/>
-        <op id="external-link-stop-0s" name="stop" interval="0s" timeout="20s"/>
-      </operations>
-    </primitive>
-  </clone>
   <clone id="haproxy-clone">
     <primitive id="haproxy" class="systemd" type="haproxy">
       <operations>
