@@ -186,6 +186,7 @@ restart_units() {
     systemctl restart "${restart[@]}" || wait_for "$START_SECONDS" "${restart[*]} restarted" units_started "${restart[@]}"
   fi
   if declare -F ready >/dev/null; then wait_for 120 "$STEP_SERVICE ready after its restart" ready; fi
+  ((${#drain[@]} == 0)) || undrain_units "${drain[@]}"
 }
 
 # --- uWSGI ---------------------------------------------------------------------------------------
@@ -206,6 +207,13 @@ DRAIN_SECONDS=3
 drain_units() {
   local unit
   for unit in "$@"; do touch "$(drain_file "$unit")"; done
+  sleep "$DRAIN_SECONDS"
+}
+
+# HAProxy has to use this host again before the next one is drained.
+undrain_units() {
+  local unit
+  for unit in "$@"; do rm -f "$(drain_file "$unit")"; done
   sleep "$DRAIN_SECONDS"
 }
 
