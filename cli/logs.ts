@@ -17,6 +17,7 @@ const UNITS: Readonly<Record<string, string>> = {
   "instance-ha": "openstack-ha-instances",
   "neutron-metadata": "neutron-ovn-metadata-agent",
   "ovn-chassis": "ovn-controller",
+  pacemaker: "pacemaker corosync openstack-ha-external",
   watchdog: "openstack-ha-watchdog",
 };
 
@@ -29,12 +30,12 @@ export function run(
   const names = SERVICES.map(({ name }) => name);
   if (!names.includes(service))
     throw new Error(`expected a service, got ${service}. Fix: choose from ${names.join(", ")}`);
-  const unit = UNITS[service] ?? service;
+  const units = (UNITS[service] ?? service).replace(/\S+/g, "-u '$&*'");
   const files = `/var/log/openstack-ha/${service}-*.log /var/log/${FOLDERS[service] ?? service}/*.log`;
   // Some daemons write to the journal only.
   const command = follow
-    ? `journalctl -f -n 20 -u '${unit}*' & tail -n 20 -F ${files}`
-    : `journalctl --no-pager -n 100 -u '${unit}*'; tail -n 100 ${files}; true`;
+    ? `journalctl -f -n 20 ${units} & tail -n 20 -F ${files}`
+    : `journalctl --no-pager -n 100 ${units}; tail -n 100 ${files}; true`;
   const printLogs = asRoot(knownHost(stackCloud(stack), host), `sh -c "${command}" 2>/dev/null`);
   return ssh(stack, {}, host, [printLogs]);
 }
