@@ -753,17 +753,22 @@ test("a host that answers on one of its networks doesn't count as off, a silent 
 
 // ---- Failover ---------------------------------------------------------------------------------------------------
 
-test("Pacemaker hears when the external network is silent, and when it answers again", (t) => {
+test("Pacemaker hears when the external network is silent, has no link, and answers again", (t) => {
   const r = room(t);
-  const [pings, calls] = [r.at("host/pings"), r.at("host/calls")];
-  r.write("host/pings", "0\n0\n1\n1\n0\n0\n0\n");
-  r.program("fping", `read -r status <${pings}; sed -i 1d ${pings}; exit "$status"`);
+  const [rounds, calls] = [r.at("host/rounds"), r.at("host/calls")];
+  // The carrier, and fping's exit status.
+  r.write("host/rounds", "1 0\n1 0\n1 1\n1 1\n0 1\n1 0\n1 0\n1 0\n");
   // Pacemaker misses the first good news.
-  r.program("attrd_updater", `echo "$3" >>${calls}; (($(wc -l <${calls}) != 4))`);
-  const script = `${r.usePrograms}\nsleep() { [[ -s ${pings} ]] || exit 0; }\n${readScript("pacemaker/watch-external.sh")}`;
-  const log = execFileSync("bash", ["-c", script, "watch", "cut", "500", "10.0.3.1"]);
-  t.is(r.read("host/calls"), "--delete\n--update\n--update\n--delete\n--delete\n");
-  t.is(String(log), "no answer on the external network from any of 10.0.3.1\n");
+  r.program("attrd_updater", `echo "\${4-$3}" >>${calls}; (($(wc -l <${calls}) != 5))`);
+  const script = `${r.usePrograms}
+    exec 3<${rounds}
+    sleep() { read -r link status <&3 || exit 0; echo "$link" >${r.at("host/carrier")}; }
+    fping() { return "$status"; }
+    sleep
+    ${readScript("pacemaker/watch-external.sh").replace("/sys/class/net/$interface", r.at("host"))}`;
+  const log = execFileSync("bash", ["-c", script, "watch", "cut", "eth0", "500", "10.0.3.1"]);
+  t.is(r.read("host/calls"), "--delete\nno-answer\nno-answer\nno-link\n--delete\n--delete\n");
+  t.deepEqual(String(log).match(/\S+$/gm), ["ok", "no-answer", "no-link", "ok"]);
 });
 
 test("Galera's monitor waits for a member that loses the others after the monitor began, but not for ever", (t) => {

@@ -26,7 +26,7 @@ export const pacemaker: Service = {
   whenItDies:
     "systemd restarts Pacemaker. If Corosync or the host dies, the other controllers fence the host and take over",
   health:
-    "the host is in a cluster with quorum, nothing has failed there, and each controller can be fenced",
+    "the host is in a cluster with quorum, nothing has failed there, the external network answers, and each controller can be fenced",
   packages: [
     "corosync",
     "fence-agents-ipmilan",
@@ -122,8 +122,10 @@ function pacemakerFiles({ cloud, host, hosts }: Target): ServiceFiles {
       content: corosyncConf(cloud),
       validate: ["corosync", "-t", "-c", "{}"],
     },
-    // What Pacemaker runs has this too: fence agents, and the database.
-    [dropInPath("pacemaker")]: { content: lines("[Service]", URGENT) },
+    // A failover waits for Pacemaker's agents, but Pacemaker resets their priority. With the filter they keep it, and so does MariaDB.
+    [dropInPath("pacemaker")]: {
+      content: lines("[Service]", URGENT, "SystemCallFilter=~setpriority:0"),
+    },
     [SILENT_AGENT]: { content: scriptFile("pacemaker/fence_silent"), mode: "0755" },
     [WATCH]: { content: scriptFile("pacemaker/watch-external.sh"), mode: "0755" },
     [WATCH_UNIT]: { content: watchUnit(cloud, host) },
@@ -250,13 +252,14 @@ function topologyXml(cloud: Cloud): string {
   return section("fencing-topology", levels);
 }
 
-const NO_LINK = "no-external-network";
+/** A node attribute: `no-link`, `no-answer`, or not set. */
+const EXTERNAL = "external-network";
 /** More than the stickiness of the public VIP: it leaves a host without a link, and stays where it is when the link is back. */
 const LINK_SCORE = 10_000;
 const VIP_STICKINESS = 1000;
 
 /** Pings the router and the other controllers. It waits as long as Corosync does, so that a switch can fail over. */
-function watchUnit(cloud: Cloud, host: Pick<Host, "name">): string {
+function watchUnit(cloud: Cloud, host: Pick<Host, "name" | "nics">): string {
   const controllers = hostsWith(cloud, "controller");
   // A single controller pings itself: its VIP can't move.
   const others = controllers.filter(({ name }) => name !== host.name || controllers.length === 1);
@@ -266,7 +269,7 @@ function watchUnit(cloud: Cloud, host: Pick<Host, "name">): string {
   ];
   return programUnit(
     "Give up the public VIP without the external network",
-    [WATCH, NO_LINK, cloud.corosync.token, ...addresses.flat()].join(" "),
+    [WATCH, EXTERNAL, host.nics.external, cloud.corosync.token, ...addresses.flat()].join(" "),
     URGENT,
   );
 }
@@ -375,7 +378,12 @@ function constraintsXml(cloud: Cloud): string {
     ),
     `  <rsc_location id="vip-public-with-link" rsc="vip-public">
     <rule id="vip-public-with-link-rule" score="${LINK_SCORE}">
-      <expression id="vip-public-with-link-expression" attribute="${NO_LINK}" operation="not_defined"/>
+      <expression id="vip-public-with-link-expression" attribute="${EXTERNAL}" operation="ne" value="no-link"/>
+    </rule>
+  </rsc_location>`,
+    `  <rsc_location id="vip-public-with-answer" rsc="vip-public">
+    <rule id="vip-public-with-answer-rule" score="${LINK_SCORE}">
+      <expression id="vip-public-with-answer-expression" attribute="${EXTERNAL}" operation="not_defined"/>
     </rule>
   </rsc_location>`,
     ...vips.map(

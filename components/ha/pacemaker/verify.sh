@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# pacemaker, verify: this host is a clean member of a quorate cluster, every host has a running fencing device, and
-# nothing has failed here.
+# pacemaker, verify: this host is a clean member of a quorate cluster, every host has a running fencing device,
+# nothing has failed here, and the external network answers.
 
 verify() {
   local state
@@ -8,6 +8,7 @@ verify() {
     echo "Pacemaker does not answer on $STEP_HOST"
     return 1
   }
+  units_active openstack-ha-external.service || return 1
   # It prints one element a line.
   awk -v host="$STEP_HOST" '
     function value(name) { return match($0, " " name "=\"[^\"]*") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3) : "" }
@@ -30,12 +31,12 @@ verify() {
     }
     /<node .* cached=/ && id ~ /^vip-/ && value("name") == host { vips = vips ", " id }
     /<node name=/ { node = value("name") }
-    /<attribute name="no-external-network"/ && node == host { cut = ", no answer on the external network" }
+    /<attribute name="external-network"/ && node == host { problem("external network: " value("value")) }
     /<failure / && value("node") == host { problem("failed: " value("op_key")) }
     END {
       if (!clean) problem(host " is not a clean member")
       for (i = 1; i <= all; i++) if (!("fence-" nodes[i] in running)) problem("fencing device of " nodes[i] " does not run")
-      print problems ? problems : online " of " all " online" coordinator vips cut
+      print problems ? problems : online " of " all " online" coordinator vips
       exit problems != ""
     }' <<<"$state"
 }

@@ -1,19 +1,34 @@
 #!/bin/bash
-# Set a node attribute while no address on the external network answers. Pacemaker then moves the public VIP to another controller.
+# Set a node attribute while the external network has no link, or no address there answers. Pacemaker then moves the public VIP away.
 #
-#   watch-external.sh ATTRIBUTE MILLISECONDS ADDRESS...
+#   watch-external.sh ATTRIBUTE INTERFACE MILLISECONDS ADDRESS...
 set -u
-attribute=$1 milliseconds=$2 cleared=no
-shift 2
+attribute=$1 interface=$2 milliseconds=$3 told=nothing
+shift 3
+
+tell() {
+  if timeout 10 attrd_updater --name "$attribute" "$@" 2>/dev/null; then
+    [[ $state == "$told" ]] || echo "external network on $interface: $state"
+    told=$state
+  else
+    # Pacemaker doesn't run, or answers late.
+    told=nothing
+  fi
+}
 
 while :; do
-  if fping --reachable=1 --retry=4 --backoff=1 --timeout=$((milliseconds / 5)) "$@" &>/dev/null; then
-    [[ $cleared == yes ]] || { timeout 10 attrd_updater --name "$attribute" --delete && cleared=yes; }
+  if ! read -r carrier 2>/dev/null <"/sys/class/net/$interface/carrier" || ((carrier == 0)); then
+    state=no-link
+  elif fping --quiet --reachable=1 --retry=4 --backoff=1 --timeout=$((milliseconds / 5)) "$@" >/dev/null; then
+    state=ok
   else
-    [[ $cleared == no ]] || echo "no answer on the external network from any of $*"
-    cleared=no
+    state=no-answer
+  fi
+  if [[ $state != ok ]]; then
     # Every time, because Pacemaker forgets the attribute when it restarts.
-    timeout 10 attrd_updater --name "$attribute" --update true
+    tell --update "$state"
+  elif [[ $told != ok ]]; then
+    tell --delete
   fi
   sleep 0.5
 done

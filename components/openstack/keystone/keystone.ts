@@ -32,7 +32,7 @@ export const keystone: Service = {
   mode: "active/active",
   manager: "systemd",
   why: "stateless: its data is in the database, and all controllers have the same Fernet keys",
-  whenItDies: "HAProxy uses the others after haproxy.fall failed checks. systemd restarts it",
+  whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
   packages: [
     ...["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],

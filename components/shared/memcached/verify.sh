@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# memcached, verify: it answers on the address that its clients use.
+# memcached, verify: it answers on the address that other hosts use.
 
 verify() {
   local found

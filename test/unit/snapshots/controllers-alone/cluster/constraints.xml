@@ -13,7 +13,12 @@
   <rsc_colocation id="vip-public-with-haproxy" rsc="vip-public" with-rsc="haproxy-clone" score="INFINITY"/>
   <rsc_location id="vip-public-with-link" rsc="vip-public">
     <rule id="vip-public-with-link-rule" score="10000">
-      <expression id="vip-public-with-link-expression" attribute="no-external-network" operation="not_defined"/>
+      <expression id="vip-public-with-link-expression" attribute="external-network" operation="ne" value="no-link"/>
+    </rule>
+  </rsc_location>
+  <rsc_location id="vip-public-with-answer" rsc="vip-public">
+    <rule id="vip-public-with-answer-rule" score="10000">
+      <expression id="vip-public-with-answer-expression" attribute="external-network" operation="not_defined"/>
     </rule>
   </rsc_location>
   <rsc_order id="haproxy-then-vip-internal" first="haproxy-clone" then="vip-internal" kind="Optional"/>
