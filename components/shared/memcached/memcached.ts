@@ -47,7 +47,8 @@ export const memcached: Service = {
           "/etc/memcached.conf": {
             content: lines(
               "-u memcache",
-              `-l 127.0.0.1,${host.addresses.management}`,
+              "-l 127.0.0.1",
+              `-l ${host.addresses.management}`,
               `-p ${PORT}`,
               // No UDP: it answers to forged addresses.
               "-U 0",
