@@ -5,7 +5,8 @@
 patient_mariadb() {
   tries=10
   while answer=$(mariadb "$@") || return; do
-    [ "$tries" -gt 0 ] && [ "${answer%non-Primary}" != "$answer" ] || break
+    case $answer in *non-Primary) ;; *) break ;; esac
+    [ "$tries" -gt 0 ] || break
     sleep 1
     tries=$((tries - 1))
   done
