@@ -8,6 +8,7 @@ import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../se
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
+const WATCH_FILES = [WATCH, WATCH_UNIT];
 
 /** The host is a clean member of a quorate cluster, fencing works, and nothing is failed on it. */
 const check: Check = () => ({ verify: "pacemaker/verify.sh" });
@@ -67,7 +68,7 @@ export const pacemaker: Service = {
       apiCallsMayFail: false,
     },
     {
-      files: [WATCH, WATCH_UNIT],
+      files: WATCH_FILES,
       how: "restarts",
       what: "the check of the external network",
       turns: true,
@@ -88,7 +89,7 @@ export const pacemaker: Service = {
         params: {
           members: hostsWith(cloud, "controller").map((host) => host.name),
           options: optionList(cloud),
-          watch_files: [WATCH, WATCH_UNIT],
+          watch_files: WATCH_FILES,
         },
         script: "pacemaker/start.sh",
       }),
@@ -362,6 +363,15 @@ ${others.join("\n")}
   </rsc_location>`;
 }
 
+function publicVipPrefers(what: string, condition: Attributes): string {
+  const id = `vip-public-with-${what}`;
+  return `  <rsc_location id="${id}" rsc="vip-public">
+    <rule id="${id}-rule" score="${LINK_SCORE}">
+      <expression id="${id}-expression" attribute="${EXTERNAL}" ${attributes(condition)}/>
+    </rule>
+  </rsc_location>`;
+}
+
 /** The <constraints> section: what keeps resources together, apart and in order. */
 function constraintsXml(cloud: Cloud): string {
   const vips = ["internal", "public"];
@@ -376,16 +386,8 @@ function constraintsXml(cloud: Cloud): string {
       (vip) =>
         `  <rsc_colocation id="vip-${vip}-with-haproxy" rsc="vip-${vip}" with-rsc="haproxy-clone" score="INFINITY"/>`,
     ),
-    `  <rsc_location id="vip-public-with-link" rsc="vip-public">
-    <rule id="vip-public-with-link-rule" score="${LINK_SCORE}">
-      <expression id="vip-public-with-link-expression" attribute="${EXTERNAL}" operation="ne" value="no-link"/>
-    </rule>
-  </rsc_location>`,
-    `  <rsc_location id="vip-public-with-answer" rsc="vip-public">
-    <rule id="vip-public-with-answer-rule" score="${LINK_SCORE}">
-      <expression id="vip-public-with-answer-expression" attribute="${EXTERNAL}" operation="not_defined"/>
-    </rule>
-  </rsc_location>`,
+    publicVipPrefers("link", { operation: "ne", value: "no-link" }),
+    publicVipPrefers("answer", { operation: "not_defined" }),
     ...vips.map(
       (vip) =>
         `  <rsc_order id="haproxy-then-vip-${vip}" first="haproxy-clone" then="vip-${vip}" kind="Optional"/>`,
