@@ -12,13 +12,13 @@ const FOLDERS: Readonly<Record<string, string>> = {
   "nova-compute": "nova",
   "ovn-chassis": "ovn",
 };
-const UNITS: Readonly<Record<string, string>> = {
-  horizon: "apache2",
-  "instance-ha": "openstack-ha-instances",
-  "neutron-metadata": "neutron-ovn-metadata-agent",
-  "ovn-chassis": "ovn-controller",
-  pacemaker: "pacemaker corosync openstack-ha-external",
-  watchdog: "openstack-ha-watchdog",
+const UNITS: Readonly<Record<string, readonly string[]>> = {
+  horizon: ["apache2"],
+  "instance-ha": ["openstack-ha-instances"],
+  "neutron-metadata": ["neutron-ovn-metadata-agent"],
+  "ovn-chassis": ["ovn-controller"],
+  pacemaker: ["pacemaker", "corosync", "openstack-ha-external"],
+  watchdog: ["openstack-ha-watchdog"],
 };
 
 export function run(
@@ -30,7 +30,7 @@ export function run(
   const names = SERVICES.map(({ name }) => name);
   if (!names.includes(service))
     throw new Error(`expected a service, got ${service}. Fix: choose from ${names.join(", ")}`);
-  const units = (UNITS[service] ?? service).replace(/\S+/g, "-u '$&*'");
+  const units = (UNITS[service] ?? [service]).map((unit) => `-u '${unit}*'`).join(" ");
   const files = `/var/log/openstack-ha/${service}-*.log /var/log/${FOLDERS[service] ?? service}/*.log`;
   // Some daemons write to the journal only.
   const command = follow
