@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { randomBytes } from "node:crypto";
 import { NICS, PROVIDER_NIC } from "../components/hosts/created";
 import { type HostConfig, hostsWith, type NetworkName, networkNames } from "../config";
 import { table as markdownTable, withSections } from "../tools/architecture";
@@ -26,9 +25,8 @@ import {
   untilHealthy,
   vipHolder,
   worstGap,
-  WriteClient,
 } from "./lib";
-import { apiClients, CHEAP_LISTS, Pinger, stopWhenAllAnswer, withServers } from "./watch";
+import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
@@ -61,8 +59,6 @@ interface Fault {
 const FENCED = "fencing restarts the host";
 const EVACUATED = "its servers start on other hosts";
 const MIGRATED = "its servers migrate to other hosts";
-/** The clients start, and the APIs validate their token. */
-const WARM_UP_SECONDS = 5;
 const WINDOW_SECONDS = 30;
 const HEALTHY_SECONDS = 180;
 
@@ -113,6 +109,8 @@ function cable(network: NetworkName): Fault {
         : network === "management"
           ? FENCED
           : "other hosts take over",
+    // No packet of the server takes another controller's tunnel.
+    ...(network === "tunnel" ? { on: "gateway" } : {}),
     inject: cables([NICS[network]], "down"),
     undo: cables([NICS[network]], "up"),
     isHardware: true,
@@ -486,10 +484,8 @@ async function measure(
   const canStartTwice = fault.on === "compute" && fault.heals !== MIGRATED;
   const host = await victim(lab, fault);
   const window = fault.seconds ?? WINDOW_SECONDS;
-  const api = await OpenStack.admin(lab.outputs);
-  const writes = new WriteClient(api, `fault-${randomBytes(4).toString("hex")}`);
+  const { clients, writes } = await failoverClients(lab);
   const pings = new Pinger(server.floating);
-  const clients = new Map([...(await apiClients(lab, CHEAP_LISTS)), ["writes", writes] as const]);
   await volume.longestGap();
   for (const client of [...clients.values(), pings]) client.start();
   const sent = messages(lab, WARM_UP_SECONDS + window);

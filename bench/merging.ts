@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { hostsWith } from "../config";
 import { onHost } from "../tools/hosts";
-import { eventually, OpenStack } from "../tools/openstack";
+import { eventually } from "../tools/openstack";
 import { program } from "../tools/program";
 import {
   type Lab,
@@ -15,9 +15,8 @@ import {
   untilHealthy,
   vipHolder,
   worstGap,
-  WriteClient,
 } from "./lib";
-import { apiClients, CHEAP_LISTS, stopWhenAllAnswer } from "./watch";
+import { failoverClients, stopWhenAllAnswer, WARM_UP_SECONDS } from "./watch";
 
 /**
  * Failover with and without the kernel's same-page merging (KSM), side by side. In every round, the controller that writes to the database
@@ -42,10 +41,9 @@ async function setMerging(isOn: boolean): Promise<void> {
 
 /** @returns The client that waited longest, and how many milliseconds. */
 async function outage(lab: Lab, victim: string): Promise<readonly [string, number]> {
-  const writes = new WriteClient(await OpenStack.admin(lab.outputs), `merging-${Date.now()}`);
-  const clients = new Map([...(await apiClients(lab, CHEAP_LISTS)), ["writes", writes] as const]);
+  const { clients } = await failoverClients(lab);
   for (const client of clients.values()) client.start();
-  await sleep(3000);
+  await sleep(WARM_UP_SECONDS * 1000);
   const event = Date.now();
   await power(lab, "off", victim);
   await sleep(40_000);

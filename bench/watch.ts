@@ -17,6 +17,7 @@ import {
   TokenClient,
   untilHealthy,
   worstGap,
+  WriteClient,
 } from "./lib";
 
 /** What users of a cloud notice while it changes: failed requests and lost pings. */
@@ -85,7 +86,7 @@ export class ChangeTable {
 
 const USUAL_LISTS = { nova: "/servers", neutron: "/v2.0/networks" };
 /** They read the database too, with a quarter of the CPU time. With the usual ones, a slow machine has no time left for a failover. */
-export const CHEAP_LISTS = { nova: "/flavors", neutron: "/v2.0/address-scopes" };
+const CHEAP_LISTS = { nova: "/flavors", neutron: "/v2.0/address-scopes" };
 
 export async function apiClients(lab: Lab, lists = USUAL_LISTS): Promise<[string, Watcher][]> {
   const api = await OpenStack.admin(lab.outputs);
@@ -96,6 +97,17 @@ export async function apiClients(lab: Lab, lists = USUAL_LISTS): Promise<[string
     ["cinder", new ListClient(api, "volumev3", "/volumes")],
     ["glance", new ListClient(api, "image", "/v2/images")],
   ];
+}
+
+/** Before a fault: the clients start, and the APIs validate their token. */
+export const WARM_UP_SECONDS = 5;
+
+/** A client for each API, and one that writes to the database. */
+export async function failoverClients(
+  lab: Lab,
+): Promise<{ clients: Map<string, Watcher>; writes: WriteClient }> {
+  const writes = new WriteClient(await OpenStack.admin(lab.outputs), `failover-${Date.now()}`);
+  return { clients: new Map(await apiClients(lab, CHEAP_LISTS)).set("writes", writes), writes };
 }
 
 /** Stop when each client has an answer again, or after three minutes: an outage is measured to its end. @returns When that was. */
