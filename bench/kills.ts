@@ -1,22 +1,20 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { ROOT, stackCloud } from "../tools/stack";
+import { ROOT } from "../tools/stack";
 import { program } from "../tools/program";
-import { option, run } from "./lib";
+import { labStack, option, run } from "./lib";
 
 /**
  * Kill `./cloud up` at random moments while it builds a lab. Each run goes on where the last was killed, and one that isn't killed has to
  * end well. A finished cloud is removed, and the next is begun; the last one stays.
  * Run `./cloud bake` first: no run lives long enough to build an image.
  *
- *   npm run bench:kills -- [--stack dev] [--times 100] [--longest 60]      --longest: seconds until a run is killed
+ *   npm run bench:kills -- [--stack dev] [--times 100] [--longest 180]      --longest: seconds until a run is killed
  */
 async function main(): Promise<void> {
-  const stack = option("stack", process.env.STACK ?? "dev");
-  if (stackCloud(stack).backend !== "lab")
-    throw new Error(`expected a lab, got the stack ${stack}`);
+  const stack = labStack();
   const times = Number(option("times", "100"));
-  const longest = Number(option("longest", "60"));
+  const longest = Number(option("longest", "180"));
   let clouds = 0;
   for (let kills = 0; ;) {
     const limit = kills < times ? Math.random() * longest : 3600;

@@ -21,9 +21,16 @@ export function openLab(stack: string): Lab {
   return { stack, cloud: stackCloud(stack), outputs: stackOutputs(stack) };
 }
 
-/** The lab of `--stack`, by default of $STACK or dev, once every check is healthy. */
+/** The stack of `--stack`, by default $STACK or dev. @throws Error if it is no lab. */
+export function labStack(): string {
+  const stack = option("stack", process.env.STACK ?? "dev");
+  if (stackCloud(stack).backend !== "lab")
+    throw new Error(`${stack} is not a lab, and benchmarks cause outages. Fix: add --stack dev`);
+  return stack;
+}
+
 export async function openHealthyLab(): Promise<Lab> {
-  const lab = openLab(option("stack", process.env.STACK ?? "dev"));
+  const lab = openLab(labStack());
   await untilHealthy(lab, 120);
   return lab;
 }
