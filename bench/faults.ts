@@ -85,11 +85,15 @@ const signal = (daemon: string, name: string): Action =>
 
 const nameOf = (daemon: string): string => daemon.replace(/(@\*)?(\.service)?$/, "");
 
+/** The first controller takes the writes and the benchmark's messages. On another, these daemons would hardly be missed. */
+const whereUsed = (daemon: string): Pick<Fault, "on"> =>
+  /^(mariadbd|rabbitmq)/.test(daemon) ? { on: "writer" } : {};
+
 function hang(daemon: string, on?: "compute"): Fault {
   return {
     name: `${nameOf(daemon)} hangs${on ? " on a compute host" : ""}`,
     heals: "the watchdog",
-    ...(on ? { on } : {}),
+    ...(on ? { on } : whereUsed(daemon)),
     inject: signal(daemon, "STOP"),
     undo: signal(daemon, "CONT"),
   };
@@ -329,6 +333,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     ].map((daemon): Fault => ({
       name: `${nameOf(daemon)} is killed`,
       heals: daemon.includes("corosync") ? FENCED : "systemd or Pacemaker",
+      ...whereUsed(daemon),
       inject: signal(daemon, "KILL"),
     })),
     ...ofController
