@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { NICS, PROVIDER_NIC } from "../components/hosts/created";
-import { type HostConfig, hostsWith, type NetworkName, networkNames } from "../config";
+import { type HostConfig, hostsWith, type NetworkName } from "../config";
 import { table as markdownTable, withSections } from "../tools/architecture";
 import type { Guest, Guests } from "../tools/guests";
 import { onHost } from "../tools/hosts";
@@ -29,7 +29,7 @@ import {
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 
 /**
- * One fault after the other, each on the controller with the public VIP unless it is a compute host's, while clients use every API,
+ * One fault after the other, each on the host where it hurts most, while clients use every API,
  * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. After three
  * minutes, the benchmark undoes a fault that is still there, which counts as a person's repair. Ten minutes later, it fails.
  *
@@ -39,11 +39,16 @@ import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServer
 /** The clients go on meanwhile. */
 type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
 
+/**
+ * The first compute host, or a controller: `vip` has the public VIP, `gateway` routes the server's packets, and `writer` takes the
+ * database's writes and the benchmark's messages.
+ */
+type Victim = "compute" | "vip" | "gateway" | "writer";
+
 interface Fault {
   readonly name: string;
   readonly heals: string;
-  /** Default: the controller with the public VIP. `gateway` is the one that the server's packets take, `writer` the database's. */
-  readonly on?: "compute" | "gateway" | "writer";
+  readonly on: Victim;
   /** How long it is watched, if WINDOW_SECONDS are too few. */
   readonly seconds?: number;
   /** Before the first round, and after the last. */
@@ -85,15 +90,21 @@ const signal = (daemon: string, name: string): Action =>
 
 const nameOf = (daemon: string): string => daemon.replace(/(@\*)?(\.service)?$/, "");
 
-/** The first controller takes the writes and the benchmark's messages. On another, these daemons would hardly be missed. */
-const whereUsed = (daemon: string): Pick<Fault, "on"> =>
-  /^(mariadbd|rabbitmq)/.test(daemon) ? { on: "writer" } : {};
+/** Where a controller's daemon is missed most, if not at the VIP. */
+const USED_ON: Readonly<Record<string, Victim>> = {
+  mariadbd: "writer",
+  "rabbitmq-server": "writer",
+  "ovn-controller": "gateway",
+  "ovs-vswitchd": "gateway",
+  "ovsdb-server": "gateway",
+};
+const usedOn = (daemon: string): Victim => USED_ON[nameOf(daemon)] ?? "vip";
 
-function hang(daemon: string, on?: "compute"): Fault {
+function hang(daemon: string, on = usedOn(daemon)): Fault {
   return {
-    name: `${nameOf(daemon)} hangs${on ? " on a compute host" : ""}`,
+    name: `${nameOf(daemon)} hangs${on === "compute" ? " on a compute host" : ""}`,
     heals: "the watchdog",
-    ...(on ? { on } : whereUsed(daemon)),
+    on,
     inject: signal(daemon, "STOP"),
     undo: signal(daemon, "CONT"),
   };
@@ -104,17 +115,13 @@ const cables =
   (lab, { name }) =>
     link(lab, [name], nics, state);
 
-function cable(network: NetworkName): Fault {
+const kindOf = (on: Victim): string => (on === "compute" ? "compute host" : "controller");
+
+function cable(network: NetworkName, on: Victim, heals: string): Fault {
   return {
-    name: `the ${network} cable of a controller is pulled`,
-    heals:
-      network === "external"
-        ? "Pacemaker moves the VIP"
-        : network === "management"
-          ? FENCED
-          : "other hosts take over",
-    // No packet of the server takes another controller's tunnel.
-    ...(network === "tunnel" ? { on: "gateway" } : {}),
+    name: `the ${network} cable of a ${kindOf(on)} is pulled`,
+    heals,
+    on,
     inject: cables([NICS[network]], "down"),
     undo: cables([NICS[network]], "up"),
     isHardware: true,
@@ -170,10 +177,10 @@ async function faults(lab: Lab): Promise<Fault[]> {
   const [compute] = hostsWith(lab.cloud, "compute");
   const ofController = await daemons(lab, controller!);
   const controllers = hostsWith(lab.cloud, "controller").map(({ name }) => name);
-  const powerLoss = (on?: "compute"): Fault => ({
-    name: `a ${on ? "compute host" : "controller"} loses power`,
-    heals: on ? EVACUATED : FENCED,
-    ...(on ? { on } : {}),
+  const powerLoss = (on: Victim, heals: string): Fault => ({
+    name: `a ${kindOf(on)} loses power`,
+    heals,
+    on,
     inject: (lab, { name }) => power(lab, "off", name),
   });
   const managementGap: Action = async (lab) => {
@@ -181,28 +188,28 @@ async function faults(lab: Lab): Promise<Fault[]> {
     await sleep(4000);
     await link(lab, controllers, [NICS.management], "up");
   };
-  const computeCable = (network: NetworkName, heals: string): Fault => ({
-    ...cable(network),
-    name: `the ${network} cable of a compute host is pulled`,
-    heals,
-    on: "compute",
-  });
   return [
-    { name: "none, for comparison", heals: "not needed", inject: () => Promise.resolve() },
-    powerLoss(),
-    powerLoss("compute"),
+    {
+      name: "none, for comparison",
+      heals: "not needed",
+      on: "vip",
+      inject: () => Promise.resolve(),
+    },
+    powerLoss("vip", FENCED),
+    powerLoss("compute", EVACUATED),
     {
       name: "all controllers lose power at once",
       heals: "Pacemaker starts the newest copy of the database",
+      on: "vip",
       seconds: 300,
       inject: async (lab, host) => {
         await onControllers((lab, { name }) => power(lab, "off", name))(lab, host);
         await onControllers((lab, { name }) => power(lab, "on", name))(lab, host);
       },
     },
-    computeCable("management", "its servers keep running"),
-    { ...computeCable("storage", EVACUATED), seconds: 90, isHardware: false },
-    { ...computeCable("tunnel", MIGRATED), seconds: 90 },
+    cable("management", "compute", "its servers keep running"),
+    { ...cable("storage", "compute", EVACUATED), seconds: 90, isHardware: false },
+    { ...cable("tunnel", "compute", MIGRATED), seconds: 90 },
     {
       name: "all cables of a compute host are pulled",
       heals: EVACUATED,
@@ -214,6 +221,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "a controller and its BMC lose power",
       heals: "the others take over",
+      on: "vip",
       inject: async (lab, host) => {
         await bmc("delete")(lab, host);
         await power(lab, "off", host.name);
@@ -224,10 +232,14 @@ async function faults(lab: Lab): Promise<Fault[]> {
       },
       isHardware: true,
     },
-    ...networkNames.map((each) => cable(each)),
+    cable("management", "vip", FENCED),
+    cable("tunnel", "gateway", "other hosts take over"),
+    cable("storage", "vip", "other hosts take over"),
+    cable("external", "vip", "Pacemaker moves the VIP"),
     {
       name: "the external switch port of a controller drops all packets, but has a link",
       heals: "Pacemaker moves the VIP",
+      on: "vip",
       inject: cables([NICS.external], "nomaster"),
       undo: cables([NICS.external], "master br-ext"),
       isHardware: true,
@@ -243,11 +255,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "the management network of all controllers is gone for 4 s",
       heals: "not needed",
+      on: "vip",
       inject: managementGap,
     },
     {
       name: "the management network of all controllers is gone for 4 s, and no BMC answers",
       heals: "not needed",
+      on: "vip",
       inject: async (lab, host) => {
         await onControllers(bmc("delete"))(lab, host);
         await managementGap(lab, host);
@@ -258,6 +272,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "another machine takes the address of the public VIP",
       heals: "**a person** removes that machine",
+      on: "vip",
       inject: async (lab) => {
         const { vips, networks } = lab.cloud;
         await run("ip", ["netns", "add", "stranger"], 10);
@@ -277,6 +292,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "the management network of a controller loses 5% of its packets",
       heals: "packets are sent again",
+      on: "vip",
       inject: shell(
         `nft 'add table inet loss; add chain inet loss in { type filter hook input priority -300; };
               add rule inet loss in iifname ${NICS.management} numgen random mod 20 0 drop'`,
@@ -288,6 +304,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
       // Packets wait in a queue. Not every kernel has netem, which would delay them by a fixed time.
       name: "the management network of a controller slows to 2 Mbit/s, with up to 200 ms of delay",
       heals: "not needed",
+      on: "vip",
       inject: shell(
         `tc qdisc add dev ${NICS.management} root tbf rate 2mbit burst 4k latency 200ms`,
       ),
@@ -308,11 +325,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "a controller loses its database files",
       heals: "Galera copies the database from another member",
+      on: "writer",
       inject: shell("pkill -KILL -x mariadbd; rm -rf /var/lib/mysql/*"),
     },
     {
       name: "a controller loses its RabbitMQ files",
       heals: "RabbitMQ joins as a new node",
+      on: "writer",
       inject: shell(
         "systemctl kill --signal=KILL rabbitmq-server; rm -rf /var/lib/rabbitmq/mnesia",
       ),
@@ -321,6 +340,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "pacemaker hangs",
       heals: "the watchdog, then fencing",
+      on: "vip",
       seconds: 300,
       // All its daemons, but not MariaDB, which is in the same unit.
       inject: shell("pkill -STOP ^pacemaker"),
@@ -333,7 +353,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     ].map((daemon): Fault => ({
       name: `${nameOf(daemon)} is killed`,
       heals: daemon.includes("corosync") ? FENCED : "systemd or Pacemaker",
-      ...whereUsed(daemon),
+      on: usedOn(daemon),
       inject: signal(daemon, "KILL"),
     })),
     ...ofController
@@ -358,6 +378,7 @@ const HEADS = [
 
 /** What one round showed. Times in milliseconds. */
 interface Round {
+  readonly host: string;
   /** The longest of all clients. */
   readonly outage: { readonly of: string; readonly time: number };
   readonly requests: readonly Sample[];
@@ -396,7 +417,7 @@ async function main(): Promise<void> {
           const round = await measure(lab, fault, pinged, writes);
           rounds.push(round);
           console.error(
-            `  round ${rounds.length}: ${summary(fault, [round]).slice(1).join(" | ")}`,
+            `  round ${rounds.length} on ${round.host}: ${summary(fault, [round]).slice(1).join(" | ")}`,
           );
         }
       } finally {
@@ -524,6 +545,7 @@ async function measure(
     by = `**split brain**: the server ran on ${most} hosts at once; ${by}`;
   await pings.stop();
   return {
+    host: host.name,
     outage: { of, time },
     requests: [...clients.values()]
       .flatMap(({ samples }) => samples)

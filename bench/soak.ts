@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import * as os from "node:os";
 import { onHost } from "../tools/hosts";
+import { OpenStack } from "../tools/openstack";
 import { program } from "../tools/program";
 import {
   failures,
@@ -29,7 +30,7 @@ async function main(): Promise<void> {
   let restarted: string[] = [];
   // In parts: a token expires.
   for (let minute = 0; minute < minutes; minute += 10) {
-    const clients = await apiClients(lab);
+    const clients = apiClients(lab, await OpenStack.admin(lab.outputs));
     const start = Date.now();
     for (const [, client] of clients) client.start();
     await sleep(Math.min(10, minutes - minute) * 60_000);

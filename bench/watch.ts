@@ -47,7 +47,7 @@ export class ChangeTable {
     if (!changed.length) throw new Error(`${what}: expected changed resources, got none`);
     const pings = address === undefined ? undefined : new Pinger(address);
     const watchers = new Map<string, Watcher>([
-      ...(await apiClients(lab)),
+      ...apiClients(lab, await OpenStack.admin(lab.outputs)),
       ...(pings ? [["ping", pings] as const] : []),
     ]);
     for (const watcher of watchers.values()) watcher.start();
@@ -88,8 +88,7 @@ const USUAL_LISTS = { nova: "/servers", neutron: "/v2.0/networks" };
 /** They read the database too, with a quarter of the CPU time. With the usual ones, a slow machine has no time left for a failover. */
 const CHEAP_LISTS = { nova: "/flavors", neutron: "/v2.0/address-scopes" };
 
-export async function apiClients(lab: Lab, lists = USUAL_LISTS): Promise<[string, Watcher][]> {
-  const api = await OpenStack.admin(lab.outputs);
+export function apiClients(lab: Lab, api: OpenStack, lists = USUAL_LISTS): [string, Watcher][] {
   return [
     ["token", new TokenClient(lab)],
     ["nova", new ListClient(api, "compute", lists.nova)],
@@ -106,8 +105,9 @@ export const WARM_UP_SECONDS = 5;
 export async function failoverClients(
   lab: Lab,
 ): Promise<{ clients: Map<string, Watcher>; writes: WriteClient }> {
-  const writes = new WriteClient(await OpenStack.admin(lab.outputs), `failover-${Date.now()}`);
-  return { clients: new Map(await apiClients(lab, CHEAP_LISTS)).set("writes", writes), writes };
+  const api = await OpenStack.admin(lab.outputs);
+  const writes = new WriteClient(api, `failover-${Date.now()}`);
+  return { clients: new Map(apiClients(lab, api, CHEAP_LISTS)).set("writes", writes), writes };
 }
 
 /** Stop when each client has an answer again, or after three minutes: an outage is measured to its end. @returns When that was. */
