@@ -508,6 +508,17 @@ test("a host of the cloud that is down does not stop a change of the others", (t
   t.deepEqual(levels("cmp2"), ["ssh error", "bmc error"]);
 });
 
+test("one broken BMC does not stop a change of a deployed cloud, but two do", (t) => {
+  const facts = good();
+  const levels = (): string[] => judged(facts).map(({ level }) => level);
+  facts.bmcs.ctl1 = { serials: [], problem: "no answer" };
+  t.deepEqual(levels(), ["error"]);
+  deploy(facts);
+  t.deepEqual(levels(), ["warning"]);
+  facts.bmcs.ctl2 = facts.bmcs.ctl1;
+  t.deepEqual(levels(), ["error", "error"]);
+});
+
 test("everything that is wrong is found at once, and shown host by host with its key and fix", (t) => {
   const facts = good();
   BROKEN["a host is down"]!.spoil(facts);

@@ -655,6 +655,10 @@ function judgeBmcs(cloud: Cloud, facts: Facts, known: readonly Known[], on: AtHo
       "warning",
     );
   }
+  // One broken BMC must not stop a change. If several fail, the account or password is probably wrong.
+  const failed = Object.values(facts.bmcs).filter(({ problem }) => problem !== undefined);
+  const isDeployed = (name: string): boolean =>
+    known.some(({ host, deployed }) => deployed && host.name === name);
   for (const { name, bmc } of cloud.hosts) {
     const answer = facts.bmcs[name];
     if (!bmc || !answer) continue;
@@ -672,6 +676,7 @@ function judgeBmcs(cloud: Cloud, facts: Facts, known: readonly Known[], on: AtHo
       add(
         `no session with ${bmc.user} at ${bmc.address}:${bmc.port}: ${answer.problem}`,
         `check address, account and password (secrets.${bmcSecret(name, bmc)}), and that the BMC allows ${bmc.protocol === "ipmi" ? "IPMI over LAN" : "Redfish"}`,
+        failed.length === 1 && isDeployed(name) ? "warning" : undefined,
       );
       continue;
     }
