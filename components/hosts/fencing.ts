@@ -15,6 +15,7 @@ export interface Fencing {
 /** What the agent runs instead of ipmitool: the password is in no cluster configuration and in no process list. */
 const IPMITOOL = "/usr/local/lib/openstack-ha/ipmitool";
 const BMC_PASSWORD = "/etc/openstack-ha/bmc-password";
+const REDFISH_AGENT = "fence_redfish_timeout";
 
 /**
  * Pacemaker's agents wait for ever for a power state that doesn't come. With these, they fail after 15 s, and ask twice to switch a host on:
@@ -34,20 +35,24 @@ export function bmcFencing(host: string, bmc: Bmc): Fencing {
   };
   if (bmc.protocol === "redfish") {
     return {
-      agent: "fence_redfish",
+      agent: REDFISH_AGENT,
       parameters: {
         ...LIMITS,
         ip: bmc.address,
         ipport: bmc.port,
         password_script: `cat ${password}`,
         power_wait: 0,
-        // For each request.
-        shell_timeout: 10,
         // BMCs sign their certificates themselves.
         ssl_insecure: 1,
         username: bmc.user,
       },
-      files,
+      files: {
+        ...files,
+        [`/usr/sbin/${REDFISH_AGENT}`]: {
+          content: scriptFile(`pacemaker/${REDFISH_AGENT}`),
+          mode: "0755",
+        },
+      },
     };
   }
   return {

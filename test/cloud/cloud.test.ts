@@ -12,6 +12,7 @@ import {
   untilHealthy,
   vipHolder,
 } from "../../bench/lib";
+import { scriptFile } from "../../components/document";
 import type { Frontend } from "../../components/service";
 import { servicesIn, servicesOf } from "../../components/services";
 import type { HostConfig } from "../../config";
@@ -153,6 +154,14 @@ test.serial("a guest's port that is taken down comes up again", async (t) => {
   const up = async (): Promise<string | undefined> =>
     (await run("ip -oneline link show up dev taptest")) || undefined;
   t.truthy(await eventually("the port to be up", 10, up));
+});
+
+test.serial("fencing gives up on a Redfish BMC that doesn't answer", async (t) => {
+  const host = lab.cloud.hosts.find(({ roles }) => roles.includes("controller"))!;
+  const silent = 'import socket; bmc = socket.create_server(("127.0.0.1", 18443))';
+  const input = `${silent}\n${scriptFile("pacemaker/fence_redfish_timeout")}`;
+  const command = "python3 - --ip 127.0.0.1:18443 --username a --password b --action off 2>&1";
+  t.regex(await onHost(STACK, host, command, { input, good: [1], limitSeconds: 60 }), /timed out/);
 });
 
 test.serial("launch boots a server, and prints a command that logs in", async (t) => {
