@@ -29,7 +29,7 @@ import {
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 
 /**
- * One fault after the other, each on the host where it hurts most, while clients use every API,
+ * One fault after the other, each on the host that it names, while clients use every API,
  * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. After three
  * minutes, the benchmark undoes a fault that is still there, which counts as a person's repair. Ten minutes later, it fails.
  *
