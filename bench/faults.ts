@@ -41,9 +41,9 @@ type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
 
 /**
  * The first compute host, or a controller: `vip` has the public VIP, `gateway` routes the server's packets, and `writer` takes the
- * database's writes and the benchmark's messages.
+ * database's writes and the benchmark's messages. Or the host where the command `leads` succeeds.
  */
-type Victim = "compute" | "vip" | "gateway" | "writer";
+type Victim = "compute" | "vip" | "gateway" | "writer" | { readonly leads: string };
 
 interface Fault {
   readonly name: string;
@@ -90,6 +90,14 @@ const signal = (daemon: string, name: string): Action =>
 
 const nameOf = (daemon: string): string => daemon.replace(/(@\*)?(\.service)?$/, "");
 
+const ovnLeader = (database: string, name: string): Victim => ({
+  leads: `ovn-appctl -t /run/ovn/ovn${database}_db.ctl cluster/status ${name} | grep 'Role: leader'`,
+});
+
+const cephLeader = (daemon: string, field: string): Victim => ({
+  leads: `test "$(ceph ${daemon} stat --format json | jq -r .${field})" = "$(hostname -s)"`,
+});
+
 /** Where a controller's daemon is missed most, if not at the VIP. */
 const USED_ON: Readonly<Record<string, Victim>> = {
   mariadbd: "writer",
@@ -97,6 +105,11 @@ const USED_ON: Readonly<Record<string, Victim>> = {
   "ovn-controller": "gateway",
   "ovs-vswitchd": "gateway",
   "ovsdb-server": "gateway",
+  "ovn-ovsdb-server-nb": ovnLeader("nb", "OVN_Northbound"),
+  "ovn-ovsdb-server-sb": ovnLeader("sb", "OVN_Southbound"),
+  "ovn-northd": { leads: "ovn-appctl -t ovn-northd status | grep 'Status: active'" },
+  "ceph-mon": cephLeader("mon", "leader"),
+  "ceph-mgr": cephLeader("mgr", "active_name"),
 };
 const usedOn = (daemon: string): Victim => USED_ON[nameOf(daemon)] ?? "vip";
 
@@ -439,6 +452,10 @@ async function prepare(lab: Lab, fault: Fault, action?: Action): Promise<void> {
 async function victim(lab: Lab, { on }: Fault): Promise<HostConfig> {
   if (on === "compute") return hostsWith(lab.cloud, "compute")[0]!;
   if (on === "writer") return hostsWith(lab.cloud, "controller")[0]!;
+  if (typeof on === "object")
+    return eventually(`a host where this succeeds: ${on.leads}`, 60, () =>
+      Promise.any(lab.cloud.hosts.map((host) => shell(on.leads)(lab, host).then(() => host))),
+    );
   const name = await (on === "gateway" ? gateway(lab) : vipHolder(lab));
   return lab.cloud.hosts.find((host) => host.name === name)!;
 }
