@@ -133,7 +133,7 @@ command("drift [name...]", "find what changed on the hosts and in the API since 
   .option(...YES)
   .option(...JSON_);
 command("explain <name>", "what a service, host, step or resource is, and what depends on it");
-command("logs <host> <service>", "print the log of a service").option(
+command("logs <host> <service>", "print the log of a service that status lists").option(
   "-f, --follow",
   "follow the log",
 );
@@ -146,7 +146,7 @@ command("activate <name>", "put it back in service at the next up", host);
 command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
 command("replace <name>", "deploy it as a new machine at the next up", host);
 const lab = group("lab", "the hosts of a lab");
-command("power", "cut a host's power, or restore it", lab)
+command("power", "switch a host on or off; fencing may switch it on again", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))
   .argument("<host>");
 command("resume", "start all hosts after this machine was restarted", lab);

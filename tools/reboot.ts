@@ -134,6 +134,7 @@ class NovaHost {
       throw new Error(
         `${this.name} can't be emptied: ${stuck.map(({ id, status }) => `server ${id} is in ${status}`).join(", ")}. Fix: end that state, such as by \`openstack server unrescue\` or \`resize confirm\``,
       );
+    say(`${this.name}: moving ${plural(servers.length, "VM")} away`);
     for (const { id } of servers) {
       await this.api.ask("POST", "compute", `/servers/${id}/action`, {
         "os-migrateLive": { host: null, block_migration: "auto" },
@@ -147,7 +148,6 @@ class NovaHost {
         );
       });
     }
-    say(`${this.name}: moved ${plural(servers.length, "VM")} away`);
   }
 
   async update(changes: Json): Promise<void> {
