@@ -118,6 +118,15 @@ test.serial(
   },
 );
 
+test.serial("an absent host has one row, which warns about its servers", async (t) => {
+  const plan = await planOf((options) => {
+    set(options, "hosts[4].state", "absent");
+  });
+  const text = report(plan, { stack: STACK });
+  t.regex(text, /the host.*is marked absent.*cmp2.*be evacuated/);
+  t.notRegex(text, /is left as it is/);
+});
+
 test.serial("a drained compute host: nothing of it is left behind", async (t) => {
   const plan = await planOf((options) => {
     set(options, "hosts[4].state", "drained");

@@ -114,6 +114,7 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   // Draining a host stops the services that it loses.
   if (changes.some((each) => each.host === host && isDrain(each))) return [];
   if (change.forgotten) {
+    if (becomesAbsent(host, changes)) return [ABSENT];
     return [
       {
         what: change.before ? `what ${change.component} has set up` : `what ${name} has made`,
@@ -125,6 +126,23 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   }
   return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
 }
+
+/** The host loses even its first step, but stays a member of the cloud. */
+function becomesAbsent(host: string | undefined, changes: readonly Change[]): boolean {
+  const deleted = changes.filter((each) => each.host === host && each.op === "delete");
+  return (
+    deleted.some(({ name }) => name.startsWith("base-runner-")) &&
+    !deleted.some(({ type }) => type === MEMBER)
+  );
+}
+
+const ABSENT: Effect = {
+  what: "the host",
+  how: "is marked absent",
+  notice:
+    "Pulumi forgets its steps, and deletes nothing on it. Servers (VMs) that are still there won't be evacuated",
+  loses: "control",
+};
 
 function isDrain({ before, after }: Change): boolean {
   return after?.params?.state === "drained" && before?.params?.state !== "drained";
