@@ -146,7 +146,7 @@ command("activate <name>", "put it back in service at the next up", host);
 command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
 command("replace <name>", "deploy it as a new machine at the next up", host);
 const lab = group("lab", "the hosts of a lab");
-command("power", "switch a host on or off; fencing may switch it on again", lab)
+command("power", "cut a host's power, or restore it. Fencing may restore it too", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))
   .argument("<host>");
 command("resume", "start all hosts after this machine was restarted", lab);
