@@ -26,7 +26,14 @@ import {
   vipHolder,
   worstGap,
 } from "./lib";
-import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
+import {
+  failoverClients,
+  NetworkClient,
+  Pinger,
+  stopWhenAllAnswer,
+  WARM_UP_SECONDS,
+  withServers,
+} from "./watch";
 
 /**
  * One fault after the other, each on the host that it names, while clients use every API,
@@ -209,6 +216,10 @@ async function faults(lab: Lab): Promise<Fault[]> {
       inject: () => Promise.resolve(),
     },
     powerLoss("vip", FENCED),
+    {
+      ...powerLoss(usedOn("ovn-ovsdb-server-nb"), FENCED),
+      name: "the leader of OVN's northbound database loses power",
+    },
     powerLoss("compute", EVACUATED),
     {
       name: "all controllers lose power at once",
@@ -351,6 +362,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
     },
     { ...hang("corosync.service"), heals: FENCED },
     {
+      ...hang("ovn-controller.service"),
+      // The worst moment: the MAC addresses that it has learned expire.
+      inject: shell(
+        "systemctl kill --signal=STOP ovn-controller && ovn-sbctl --no-leader-only --all destroy mac_binding",
+      ),
+    },
+    {
       name: "pacemaker hangs",
       heals: "the watchdog, then fencing",
       on: "vip",
@@ -370,7 +388,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
       inject: signal(daemon, "KILL"),
     })),
     ...ofController
-      .filter((daemon) => daemon !== "pacemaker.service")
+      .filter((daemon) => !["ovn-controller.service", "pacemaker.service"].includes(daemon))
       .map((daemon) => hang(daemon)),
     ...(await daemons(lab, compute!))
       .filter((daemon) => !ofController.includes(daemon))
@@ -528,6 +546,9 @@ async function measure(
   const host = await victim(lab, fault);
   const window = fault.seconds ?? WINDOW_SECONDS;
   const { clients, writes } = await failoverClients(lab);
+  // Only where it matters, because it costs much CPU time.
+  if (/\bovn/i.test(fault.name))
+    clients.set("networks", new NetworkClient(await OpenStack.admin(lab.outputs)));
   const pings = new Pinger(server.floating);
   await volume.longestGap();
   for (const client of [...clients.values(), pings]) client.start();

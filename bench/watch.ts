@@ -150,6 +150,46 @@ export async function withServers(
   await withGuests(await OpenStack.admin(lab.outputs), "bench", work);
 }
 
+const NETWORKS = "/v2.0/networks";
+const NETWORK = { name: "bench-changes" };
+
+/** Creates and deletes one network after the other. Unlike a list, that needs OVN's northbound database. */
+export class NetworkClient implements Watcher {
+  readonly samples: Sample[] = [];
+  private stopped = false;
+  private done = Promise.resolve();
+
+  constructor(private readonly api: OpenStack) {}
+
+  start(): void {
+    this.done = this.work();
+  }
+
+  async stop(): Promise<void> {
+    this.stopped = true;
+    await this.done;
+    await this.api.removeAll("network", NETWORKS, "networks", ({ name }) => name === NETWORK.name);
+  }
+
+  private async work(): Promise<void> {
+    let id: string | undefined;
+    while (!this.stopped) {
+      const start = Date.now();
+      try {
+        const { network } = await (id === undefined
+          ? this.api.ask("POST", "network", NETWORKS, { network: NETWORK })
+          : this.api.ask("DELETE", "network", `${NETWORKS}/${id}`));
+        id = (network as { id: string } | undefined)?.id;
+        this.samples.push({ start, end: Date.now(), ok: true, detail: "" });
+      } catch (error) {
+        id = undefined;
+        this.samples.push({ start, end: Date.now(), ok: false, detail: String(error) });
+      }
+      await sleep(500);
+    }
+  }
+}
+
 const PING_MS = 200;
 
 /** One ping process that sends five packets a second. A lost packet is a request that failed. */
