@@ -82,6 +82,8 @@ export interface Watched {
   readonly url?: string;
   /** Checks a daemon without a URL. It only has to end in time: its exit code doesn't count. */
   readonly command?: readonly string[];
+  /** Makes an idle daemon use CPU time. Unlike with `command`, a busy one never has to answer. */
+  readonly wake?: readonly string[];
   /** Without what this command asks, the daemon is of no use, and other hosts should do its work. */
   readonly needs?: readonly string[];
   /** The daemon is killed at once if this command succeeds. */

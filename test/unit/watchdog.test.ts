@@ -139,6 +139,24 @@ test("a daemon without a URL is killed if it uses no CPU time, and left alone ot
   t.is(busy.signalCode, null);
 });
 
+test("an idle daemon that its command wake reaches is left alone until it hangs", async (t) => {
+  const room = new Room(t);
+  const idle = room.start(
+    "python3",
+    "-c",
+    "import signal\nsignal.signal(signal.SIGWINCH, lambda *_: 0)\nwhile True: signal.pause()",
+  );
+  const { needs: wake, looks } = room.counter(`kill -WINCH ${idle.pid}`);
+  room.watch({
+    idle: { seconds: 1, wake, pid_file: room.pidFile(idle) },
+    "not installed yet": { seconds: 1, wake: ["/nonexistent"], pid_file: "/nonexistent" },
+  });
+  await looks(20);
+  t.is(idle.signalCode, null);
+  idle.kill("SIGSTOP");
+  t.true(await eventually("its end", 30, () => ended(idle), 100));
+});
+
 test("a daemon without what it needs is killed, though it works", async (t) => {
   const room = new Room(t);
   const busy = room.start("node", "-e", "setInterval(() => 0, 50)");

@@ -8,7 +8,7 @@ With a URL, a daemon hangs if it answers nothing for so long, though it has answ
 answers: otherwise what they all need is at fault. A `command` that asks the daemon is like a URL. Without either, it hangs if it uses
 no CPU time. One that doesn't answer but uses CPU time is busy, and gets PATIENCE times as long. So does one whose command `needs` doesn't
 end. Late answers count too. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance. A daemon is
-killed at once if its command `kill_if` succeeds.
+killed at once if its command `kill_if` succeeds. The command `wake` makes an idle daemon use CPU time.
 """
 
 import glob
@@ -36,7 +36,7 @@ def answers(question, seconds):
         try:
             subprocess.run(question, capture_output=True, check=False, timeout=seconds)
             return True
-        except subprocess.TimeoutExpired:
+        except (OSError, subprocess.TimeoutExpired):
             return False
     where = urllib.parse.urlsplit(question)
     connection = http.client.HTTPConnection(where.hostname, where.port, timeout=seconds)
@@ -69,9 +69,9 @@ def instances(name):
 
 
 class Daemon:
-    def __init__(self, name, seconds, url=None, command=None, needs=None, kill_if=None, peers=(), pid_file=None):
+    def __init__(self, name, seconds, url=None, command=None, needs=None, kill_if=None, wake=None, peers=(), pid_file=None):
         self.name, self.seconds, self.question, self.peers, self.pid_file = name, seconds, url or command, peers, pid_file
-        self.needs, self.kill_if = needs, kill_if
+        self.needs, self.kill_if, self.wake = needs, kill_if, wake
         self.group = SLICE + (f"/{name}" if "@" not in name else f"/{template_slice(name)}/{name}")
 
     def run(self):
@@ -114,6 +114,8 @@ class Daemon:
             began = time.monotonic()
             if self.question:
                 asked.add(pool.submit(answers, self.question, PATIENCE * self.seconds))
+            if self.wake:
+                answers(self.wake, pause)
             useful = self.needs is None or answers(self.needs, pause)
             time.sleep(max(0.0, began + pause - time.monotonic()))
             ended, asked = futures.wait(asked, timeout=0)

@@ -4,7 +4,7 @@ import { dropInPath, secret } from "../../render";
 import type { Service, ServiceFiles } from "../../service";
 import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
-import { ovnDatabase } from "../ovn/ovn";
+import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 
 const CONF = "/etc/neutron/neutron_ovn_metadata_agent.ini";
 const UNIT = "neutron-ovn-metadata-agent";
@@ -74,7 +74,10 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
         },
         agent: { root_helper: "sudo neutron-rootwrap /etc/neutron/rootwrap.conf" },
         oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },
-        ovn: { ovn_sb_connection: ovnDatabase(cloud, "sb") },
+        ovn: {
+          ovn_sb_connection: ovnDatabase(cloud, "sb"),
+          ovsdb_probe_interval: ovnProbeMs(cloud),
+        },
         ovs: { ovsdb_connection: "unix:/run/openvswitch/db.sock" },
       },
       mode: "0640",

@@ -9,7 +9,7 @@ import {
   rabbitSection,
   transportUrl,
 } from "../oslo";
-import { ovnDatabase } from "../ovn/ovn";
+import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 import { PHYSICAL_NETWORK } from "../ovn-chassis/ovn-chassis";
 
 export const NEUTRON_PORT = 9696;
@@ -111,8 +111,7 @@ function ml2Conf(cloud: Cloud): IniSections {
       ovn_metadata_enabled: true,
       ovn_nb_connection: ovnDatabase(cloud, "nb"),
       ovn_sb_connection: ovnDatabase(cloud, "sb"),
-      // A busy database is not a dead one (milliseconds; Neutron's own).
-      ovsdb_probe_interval: 60000,
+      ovsdb_probe_interval: ovnProbeMs(cloud),
     },
     securitygroup: { enable_security_group: true },
   };

@@ -3,7 +3,7 @@ import { type Check, withParams } from "../../document";
 import type { Host } from "../../hosts/host";
 import { lines, programUnit, unitPath } from "../../render";
 import { type Service, type ServiceFiles, udp } from "../../service";
-import { ovnDatabase } from "../ovn/ovn";
+import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 
 /** The bridge that carries the tunnels where packets are switched in userspace, and the one to the outside. */
 const TUNNEL_BRIDGE = "br-tun";
@@ -73,8 +73,16 @@ export const ovnChassis: Service = {
       apiCallsMayFail: false,
     },
   ],
-  // What all packets of servers pass.
-  watched: { "ovs-vswitchd.service": { seconds: 5 }, "ovsdb-server.service": { seconds: 60 } },
+  watched: {
+    // Floating IPs need it to learn MAC addresses. In a big cloud it can compute for minutes without an answer.
+    "ovn-controller.service": {
+      seconds: 5,
+      wake: ["ovn-appctl", "-t", "ovn-controller", "version"],
+    },
+    // What all packets of servers pass.
+    "ovs-vswitchd.service": { seconds: 5 },
+    "ovsdb-server.service": { seconds: 60 },
+  },
   check,
   needs: ["ovn"],
   stages: {
@@ -116,8 +124,7 @@ function chassisParams(
     "ovn-cms-options": isGateway(host) ? "enable-chassis-as-gw" : "",
     "ovn-encap-ip": host.addresses.tunnel,
     "ovn-encap-type": "geneve",
-    // A busy database is not a dead one (Neutron's own default; milliseconds).
-    "ovn-remote-probe-interval": "60000",
+    "ovn-remote-probe-interval": String(ovnProbeMs(cloud)),
     "ovn-remote": ovnDatabase(cloud, "sb"),
     "system-id": host.name,
   };

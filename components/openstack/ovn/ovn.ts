@@ -102,10 +102,10 @@ function configOf(db: string): string {
 }
 
 /**
- * Milliseconds after which a database asks a silent client, and as long again until it drops it. Hosts are busy for seconds in a
- * big cloud. But a northd that lost power keeps its lock that long.
+ * Milliseconds of silence until a database or its client sends a probe, and as long again until it disconnects. Hosts are busy for
+ * seconds in a big cloud. But clients wait that long for a dead database, and a dead northd keeps its lock.
  */
-function probeMs({ neutron }: Cloud): number {
+export function ovnProbeMs({ neutron }: Cloud): number {
   return Math.max(5000, 2 * neutron.ovnElectionMs);
 }
 
@@ -129,7 +129,7 @@ function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Service
           content: sortedJson({
             databases: { [fileOf(db)]: {} },
             remotes: {
-              [`ptcp:${port}:${management}`]: { "inactivity-probe": probeMs(cloud) },
+              [`ptcp:${port}:${management}`]: { "inactivity-probe": ovnProbeMs(cloud) },
               [`punix:/run/ovn/ovn${db}_db.sock`]: {},
             },
           }),
