@@ -673,7 +673,7 @@ const neutron = z
       })
       .default([]),
     ovnElectionMs: integer(1000, 60000, 10000).describe(
-      "Milliseconds without their leader until OVN's databases elect another. Default 10000 (OVN's own: 1000): a big database is busy for seconds. Clients leave a silent database after four times as long, and at least 10 s.",
+      "Milliseconds without their leader until OVN's databases elect another. Neutron and ovn-controller wait four times as long for a silent database, and at least 10 s. Default 10000 (OVN's own: 1000): a big database is busy for seconds.",
     ),
   })
   .describe("Networking of servers (VMs).");

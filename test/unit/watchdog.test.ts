@@ -146,12 +146,15 @@ test("an idle daemon that its command wake reaches is left alone until it hangs"
     "-c",
     "import signal\nsignal.signal(signal.SIGWINCH, lambda *_: 0)\nwhile True: signal.pause()",
   );
+  const asleep = room.start("sleep", "600");
   const { needs: wake, looks } = room.counter(`kill -WINCH ${idle.pid}`);
   room.watch({
     idle: { seconds: 1, wake, pid_file: room.pidFile(idle) },
-    "not installed yet": { seconds: 1, wake: ["/nonexistent"], pid_file: "/nonexistent" },
+    "wake is missing": { seconds: 1, wake: ["/nonexistent"], pid_file: room.pidFile(asleep) },
+    "wake fails": { seconds: 1, wake: ["false"], pid_file: room.pidFile(asleep) },
   });
   await looks(20);
+  t.is(asleep.signalCode, null, "nothing woke it");
   t.is(idle.signalCode, null);
   idle.kill("SIGSTOP");
   t.true(await eventually("its end", 30, () => ended(idle), 100));

@@ -36,7 +36,7 @@ def answers(question, seconds):
         try:
             subprocess.run(question, capture_output=True, check=False, timeout=seconds)
             return True
-        except (OSError, subprocess.TimeoutExpired):
+        except subprocess.TimeoutExpired:
             return False
     where = urllib.parse.urlsplit(question)
     connection = http.client.HTTPConnection(where.hostname, where.port, timeout=seconds)
@@ -50,10 +50,12 @@ def answers(question, seconds):
         connection.close()
 
 
-def succeeds(command, seconds):
+def succeeds(command, seconds, if_late=False):
     try:
         return subprocess.run(command, capture_output=True, check=False, timeout=seconds).returncode == 0
-    except (OSError, subprocess.TimeoutExpired):
+    except subprocess.TimeoutExpired:
+        return if_late
+    except OSError:
         return False
 
 
@@ -114,8 +116,7 @@ class Daemon:
             began = time.monotonic()
             if self.question:
                 asked.add(pool.submit(answers, self.question, PATIENCE * self.seconds))
-            if self.wake:
-                answers(self.wake, pause)
+            woken = self.wake is None or succeeds(self.wake, pause, if_late=True)
             useful = self.needs is None or answers(self.needs, pause)
             time.sleep(max(0.0, began + pause - time.monotonic()))
             ended, asked = futures.wait(asked, timeout=0)
@@ -128,7 +129,7 @@ class Daemon:
             if self.kill_if and run == known and succeeds(self.kill_if, pause):
                 self.kill(f"must stop: {' '.join(self.kill_if)}")
                 continue
-            idle = idle + 1 if used == before else 0
+            idle = idle + 1 if woken and used == before else 0
             before = used
             if useful and (answered or not self.question and idle == 0):
                 known, silent = run, 0
