@@ -26,14 +26,7 @@ import {
   vipHolder,
   worstGap,
 } from "./lib";
-import {
-  failoverClients,
-  NetworkClient,
-  Pinger,
-  stopWhenAllAnswer,
-  WARM_UP_SECONDS,
-  withServers,
-} from "./watch";
+import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 
 /**
  * One fault after the other, each on the host that it names, while clients use every API,
@@ -66,6 +59,8 @@ interface Fault {
   readonly undo?: Action;
   /** The fault stays until a person repairs the hardware: only what users notice counts. */
   readonly isHardware?: boolean;
+  /** One more client creates and deletes networks. It costs too much CPU time to run during every fault. */
+  readonly withNetworkClient?: boolean;
 }
 
 const FENCED = "fencing restarts the host";
@@ -97,6 +92,8 @@ const signal = (daemon: string, name: string): Action =>
 
 const nameOf = (daemon: string): string => daemon.replace(/(@\*)?(\.service)?$/, "");
 
+const isOvn = (daemon: string): boolean => daemon.split("-").includes("ovn");
+
 const ovnLeader = (database: string, name: string): Victim => ({
   leads: `ovn-appctl -t /run/ovn/ovn${database}_db.ctl cluster/status ${name} | grep 'Role: leader'`,
 });
@@ -127,6 +124,7 @@ function hang(daemon: string, on = usedOn(daemon)): Fault {
     on,
     inject: signal(daemon, "STOP"),
     undo: signal(daemon, "CONT"),
+    withNetworkClient: isOvn(daemon),
   };
 }
 
@@ -216,9 +214,11 @@ async function faults(lab: Lab): Promise<Fault[]> {
       inject: () => Promise.resolve(),
     },
     powerLoss("vip", FENCED),
+    { ...powerLoss("gateway", FENCED), name: "the active gateway loses power" },
     {
       ...powerLoss(usedOn("ovn-ovsdb-server-nb"), FENCED),
       name: "the leader of OVN's northbound database loses power",
+      withNetworkClient: true,
     },
     powerLoss("compute", EVACUATED),
     {
@@ -386,6 +386,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
       heals: daemon.includes("corosync") ? FENCED : "systemd or Pacemaker",
       on: usedOn(daemon),
       inject: signal(daemon, "KILL"),
+      withNetworkClient: isOvn(daemon),
     })),
     ...ofController
       .filter((daemon) => !["ovn-controller.service", "pacemaker.service"].includes(daemon))
@@ -545,10 +546,7 @@ async function measure(
   const canStartTwice = fault.on === "compute" && fault.heals !== MIGRATED;
   const host = await victim(lab, fault);
   const window = fault.seconds ?? WINDOW_SECONDS;
-  const { clients, writes } = await failoverClients(lab);
-  // Only where it matters, because it costs much CPU time.
-  if (/\bovn/i.test(fault.name))
-    clients.set("networks", new NetworkClient(await OpenStack.admin(lab.outputs)));
+  const { clients, writes } = await failoverClients(lab, fault);
   const pings = new Pinger(server.floating);
   await volume.longestGap();
   for (const client of [...clients.values(), pings]) client.start();

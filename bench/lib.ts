@@ -107,7 +107,7 @@ interface Request {
   readonly onGood?: () => void;
 }
 
-const INTERVAL_MS = 500;
+export const INTERVAL_MS = 500;
 
 /** Sends a request twice a second, whether or not the last request has been answered. */
 class HttpClient {

@@ -6,6 +6,7 @@ import { OpenStack } from "../tools/openstack";
 import { nameOf, parsePlan } from "../tools/plan";
 import {
   failures,
+  INTERVAL_MS,
   type Lab,
   ListClient,
   openLab,
@@ -84,7 +85,8 @@ export class ChangeTable {
   }
 }
 
-const USUAL_LISTS = { nova: "/servers", neutron: "/v2.0/networks" };
+const NETWORKS = "/v2.0/networks";
+const USUAL_LISTS = { nova: "/servers", neutron: NETWORKS };
 /** They read the database too, with a quarter of the CPU time. With the usual ones, a slow machine has no time left for a failover. */
 const CHEAP_LISTS = { nova: "/flavors", neutron: "/v2.0/address-scopes" };
 
@@ -104,10 +106,13 @@ export const WARM_UP_SECONDS = 5;
 /** A client for each API, and one that writes to the database. */
 export async function failoverClients(
   lab: Lab,
+  { withNetworkClient = false } = {},
 ): Promise<{ clients: Map<string, Watcher>; writes: WriteClient }> {
   const api = await OpenStack.admin(lab.outputs);
   const writes = new WriteClient(api, `failover-${Date.now()}`);
-  return { clients: new Map(apiClients(lab, api, CHEAP_LISTS)).set("writes", writes), writes };
+  const clients = new Map(apiClients(lab, api, CHEAP_LISTS)).set("writes", writes);
+  if (withNetworkClient) clients.set("networks", new NetworkClient(api));
+  return { clients, writes };
 }
 
 /** Stop when each client has an answer again, or after three minutes: an outage is measured to its end. @returns When that was. */
@@ -150,11 +155,10 @@ export async function withServers(
   await withGuests(await OpenStack.admin(lab.outputs), "bench", work);
 }
 
-const NETWORKS = "/v2.0/networks";
 const NETWORK = { name: "bench-changes" };
 
 /** Creates and deletes one network after the other. Unlike a list, that needs OVN's northbound database. */
-export class NetworkClient implements Watcher {
+class NetworkClient implements Watcher {
   readonly samples: Sample[] = [];
   private stopped = false;
   private done = Promise.resolve();
@@ -185,7 +189,7 @@ export class NetworkClient implements Watcher {
         id = undefined;
         this.samples.push({ start, end: Date.now(), ok: false, detail: String(error) });
       }
-      await sleep(500);
+      await sleep(INTERVAL_MS);
     }
   }
 }
