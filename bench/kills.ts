@@ -9,12 +9,12 @@ import { labStack, option, run } from "./lib";
  * end well. A finished cloud is removed, and the next is begun; the last one stays.
  * Run `./cloud bake` first: no run lives long enough to build an image.
  *
- *   npm run bench:kills -- [--stack dev] [--times 100] [--longest 180]      --longest: seconds until a run is killed
+ *   npm run bench:kills -- [--stack dev] [--times 100] [--longest 120]      --longest: seconds until a run is killed
  */
 async function main(): Promise<void> {
   const stack = labStack();
   const times = Number(option("times", "100"));
-  const longest = Number(option("longest", "180"));
+  const longest = Number(option("longest", "120"));
   let clouds = 0;
   for (let kills = 0; ;) {
     const limit = kills < times ? Math.random() * longest : 3600;
