@@ -41,14 +41,15 @@ module.exports = tseslint.config(
     },
   },
   {
-    // Nobody but config.ts reads configuration, nobody but the process edge reads the environment.
-    files: ["components/**/*.ts", "index.ts", "secrets.ts"],
+    // Nobody but components/config/index.ts reads configuration, nobody but the process edge reads the environment.
+    files: ["components/**/*.ts", "index.ts"],
     rules: {
       "no-restricted-syntax": [
         "error",
         {
           selector: "NewExpression[callee.property.name='Config']",
-          message: "Only config.ts reads configuration: take what you need from Cloud.",
+          message:
+            "Only components/config/index.ts reads configuration: take what you need from Cloud.",
         },
       ],
     },

@@ -1,9 +1,9 @@
-import { Deployment } from "./components/deploy";
+import { Deployment } from "./components/core/deploy";
 import { hosts } from "./components/hosts/backend";
-import { outputs } from "./components/outputs";
-import { loadCloud } from "./config";
-import { withoutTraces } from "./sdk";
-import { Secrets } from "./secrets";
+import { outputs } from "./components/core/outputs";
+import { loadCloud } from "./components/config";
+import { withoutTraces } from "./components/core/traces";
+import { Secrets } from "./components/secrets";
 
 // Configuration ─▶ hosts ─▶ services (components/services.ts) ─▶ outputs.
 withoutTraces();

@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { program } from "../tools/program";
-import { ROOT } from "../tools/stack";
-import { openHealthyLab, option } from "./lib";
+import { openHealthyLab, option } from "../test/support/lab";
 import { ChangeTable, expectNoChange, pulumi } from "./watch";
+import { ROOT } from "../components/core/paths";
 
 /**
  * Change one option and change it back, while clients request tokens and lists from the APIs.

@@ -1,14 +1,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { NICS, PROVIDER_NIC } from "../components/hosts/created";
-import { type HostConfig, hostsWith, type NetworkName } from "../config";
+import { type HostConfig, hostsWith, type NetworkName } from "../components/config";
 import { table as markdownTable, withSections } from "../tools/architecture";
-import type { Guest, Guests } from "../tools/guests";
-import { onHost } from "../tools/hosts";
-import { eventually, type Json, OpenStack } from "../tools/openstack";
-import { collect } from "../tools/process";
+import type { Guest, Guests } from "../components/access/guests";
+import { onHost } from "../components/access/ssh";
+import { eventually, type Json, OpenStack } from "../components/access/openstack";
+import { collect } from "../components/core/process";
 import { program } from "../tools/program";
-import { ROOT } from "../tools/stack";
 import {
   failures,
   type Lab,
@@ -25,8 +24,9 @@ import {
   untilHealthy,
   vipHolder,
   worstGap,
-} from "./lib";
+} from "../test/support/lab";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
+import { ROOT } from "../components/core/paths";
 
 /**
  * One fault after the other, each on the host that it names, while clients use every API,

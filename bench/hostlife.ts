@@ -1,11 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Document, parseDocument } from "yaml";
-import { withHostOption } from "../cli/host";
-import { nodeState } from "../tools/host-life";
-import { eventually } from "../tools/openstack";
+import { withHostOption } from "../cli/commands/host";
+import { nodeState } from "../components/guards/host-life";
+import { eventually } from "../components/access/openstack";
 import { program } from "../tools/program";
-import { ROOT } from "../tools/stack";
 import {
   failures,
   type Lab,
@@ -15,8 +14,9 @@ import {
   power,
   seconds,
   sleep,
-} from "./lib";
+} from "../test/support/lab";
 import { ChangeTable, expectNoChange, Pinger, withServers } from "./watch";
+import { ROOT } from "../components/core/paths";
 
 /**
  * Add a compute host, drain it while a server runs on it, and remove it; then replace a controller that lost its power. Clients

@@ -1,6 +1,6 @@
-import { onHost } from "../tools/hosts";
+import { onHost } from "../components/access/ssh";
 import { program } from "../tools/program";
-import { openHealthyLab, Table } from "./lib";
+import { openHealthyLab, Table } from "../test/support/lab";
 
 /**
  * Memory that the processes of each lab host use. Pages that several processes share are divided among them (PSS), so the

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
-import { hostsWith } from "../config";
-import { onHost } from "../tools/hosts";
-import { eventually } from "../tools/openstack";
+import { hostsWith } from "../components/config";
+import { onHost } from "../components/access/ssh";
+import { eventually } from "../components/access/openstack";
 import { program } from "../tools/program";
 import {
   type Lab,
@@ -15,7 +15,7 @@ import {
   untilHealthy,
   vipHolder,
   worstGap,
-} from "./lib";
+} from "../test/support/lab";
 import { failoverClients, stopWhenAllAnswer, WARM_UP_SECONDS } from "./watch";
 
 /**

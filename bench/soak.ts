@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import * as os from "node:os";
-import { onHost } from "../tools/hosts";
-import { OpenStack } from "../tools/openstack";
+import { onHost } from "../components/access/ssh";
+import { OpenStack } from "../components/access/openstack";
 import { program } from "../tools/program";
 import {
   failures,
@@ -13,7 +13,7 @@ import {
   Table,
   untilHealthy,
   worstGap,
-} from "./lib";
+} from "../test/support/lab";
 import { apiClients } from "./watch";
 
 /**

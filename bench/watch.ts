@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import * as readline from "node:readline";
-import { PARALLEL } from "../tools/engine";
-import { type Guests, withGuests } from "../tools/guests";
-import { OpenStack } from "../tools/openstack";
-import { nameOf, parsePlan } from "../tools/plan";
+import { PARALLEL } from "../cli/project/pulumi";
+import { type Guests, withGuests } from "../components/access/guests";
+import { OpenStack } from "../components/access/openstack";
+import { nameOf, parsePlan } from "../plan/plan";
 import {
   failures,
   INTERVAL_MS,
@@ -19,7 +19,7 @@ import {
   untilHealthy,
   worstGap,
   WriteClient,
-} from "./lib";
+} from "../test/support/lab";
 
 /** What users of a cloud notice while it changes: failed requests and lost pings. */
 

@@ -1,5 +1,5 @@
 import { CommanderError } from "commander";
-import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM, Problem, program } from "./commands";
+import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM, Problem, program } from "./program";
 
 // A reader that has seen enough, such as `head`, must not end an `up`.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {

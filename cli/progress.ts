@@ -3,10 +3,10 @@ import * as path from "node:path";
 import * as readline from "node:readline";
 import { isDeepStrictEqual } from "node:util";
 import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
-import { hostIn, nameOf } from "../tools/plan";
-import { cloudFolder } from "../tools/stack";
-import { plural } from "../tools/text";
-import { forThisStack } from "./commands";
+import { hostIn, nameOf } from "../plan/plan";
+import { plural } from "../components/core/text";
+import { forThisStack } from "./program";
+import { cloudFolder } from "../components/core/paths";
 
 const SYMBOLS: Partial<Record<OpType, string>> = {
   create: "+",

@@ -1,6 +1,6 @@
-import { type Cloud, type HostConfig, hostsWith, type Role } from "../config";
-import { once } from "../config/once";
-import { optionalServices } from "../config/secret-names";
+import { type Cloud, type HostConfig, hostsWith, type Role } from "./config";
+import { once } from "./config/once";
+import { optionalServices } from "./config/secret-names";
 import { haproxy } from "./ha/haproxy/haproxy";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
 import { base } from "./hosts/base/base";
@@ -19,7 +19,7 @@ import { novaCompute } from "./openstack/nova-compute/nova-compute";
 import { ovn } from "./openstack/ovn/ovn";
 import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
 import { placement } from "./openstack/placement/placement";
-import type { Service } from "./service";
+import type { Service } from "./core/service";
 import { ceph } from "./shared/ceph/ceph";
 import { cephClient } from "./shared/ceph-client/ceph-client";
 import { mariadb } from "./shared/mariadb/mariadb";

@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { PolicyPack, type PolicyResource } from "@pulumi/policy";
-import { documentOf } from "../tools/plan";
-import { type Judged, RULES, violations } from "./rules";
+import { documentOf } from "../plan/plan";
+import { type Judged, RULES, violations } from "../components/guards/rules";
 
 /** Pulumi's policy pack of the rules, judged at the end of a preview or an update. */
 new PolicyPack("openstack-ha", {

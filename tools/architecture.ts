@@ -1,4 +1,4 @@
-import type { Frontend, Service } from "../components/service";
+import type { Frontend, Service } from "../components/core/service";
 
 /**
  * The tables of docs/architecture.md, from the catalogue. Pure; test/unit/docs.test.ts puts

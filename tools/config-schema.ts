@@ -1,5 +1,5 @@
-import { setSecret, setSeed } from "../config/errors";
-import { jsonSchema, minimumSeedLength, type JsonSchema } from "../config/schema";
+import { setSecret, setSeed } from "../components/config/errors";
+import { jsonSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
 
 /** config.schema.json, the schema of a stack file (`Pulumi.<stack>.yaml`). Editors read it by the first line of that file. */
 

@@ -1,5 +1,5 @@
-import type { Cloud } from "../../config";
-import type { Secrets } from "../../secrets";
+import type { Cloud } from "../config";
+import type { Secrets } from "../secrets";
 import type { Host } from "./host";
 import { Inventory } from "./inventory";
 import { Lab } from "./lab";

@@ -1,7 +1,7 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { HostConfig, NetworkName } from "../../config";
-import { CONNECTION_DEFAULTS } from "../step";
+import type { HostConfig, NetworkName } from "../config";
+import { CONNECTION_DEFAULTS } from "../core/step";
 import type { BackendArgs } from "./host";
 
 /** What the backends share that create hosts: lab and libvirt. */

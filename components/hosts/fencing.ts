@@ -1,7 +1,7 @@
-import type { Bmc, Hypervisor } from "../../config";
-import { bmcSecret } from "../../config/secret-names";
-import { lines, secret } from "../render";
-import { type Files, scriptFile } from "../document";
+import type { Bmc, Hypervisor } from "../config";
+import { bmcSecret } from "../config/secret-names";
+import { lines, secret } from "../core/render";
+import { type Files, scriptFile } from "../core/document";
 
 /** How a lost host is made sure to be off: an agent of Pacemaker's, and what it needs on each host that runs it. */
 export interface Fencing {

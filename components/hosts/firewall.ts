@@ -1,5 +1,5 @@
-import { lines } from "../render";
-import type { ServiceFiles, Target } from "../service";
+import { lines } from "../core/render";
+import type { ServiceFiles, Target } from "../core/service";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";
 

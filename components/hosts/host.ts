@@ -1,7 +1,7 @@
 import type * as command from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Cloud, HostConfig, NetworkName } from "../../config";
-import type { Secrets } from "../../secrets";
+import type { Cloud, HostConfig, NetworkName } from "../config";
+import type { Secrets } from "../secrets";
 import type { Fencing } from "./fencing";
 
 /** What a backend makes its hosts from. */

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type HostConfig, type NetworkName, networkNames } from "../../config";
-import { CONNECTION_DEFAULTS } from "../step";
+import { type HostConfig, type NetworkName, networkNames } from "../config";
+import { CONNECTION_DEFAULTS } from "../core/step";
 import { bmcFencing } from "./fencing";
 import type { BackendArgs, Host } from "./host";
 

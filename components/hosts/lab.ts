@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { type Cloud, type HostConfig, type NetworkName, networkNames } from "../../config";
-import { optionalServices } from "../../config/secret-names";
-import type { Secrets } from "../../secrets";
-import { RUNNER } from "../document";
-import { installContent } from "../service";
+import { type Cloud, type HostConfig, type NetworkName, networkNames } from "../config";
+import { optionalServices } from "../config/secret-names";
+import type { Secrets } from "../secrets";
+import { RUNNER } from "../core/document";
+import { installContent } from "../core/service";
 import { hasCompute, servicesIn, servicesOf } from "../services";
-import { sortedJson, stepDocument } from "../step";
+import { sortedJson, stepDocument } from "../core/step";
 import { bmcFencing } from "./fencing";
 import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";

@@ -8,11 +8,11 @@ import {
   type Hypervisor,
   type NetworkName,
   networkNames,
-} from "../../config";
-import { HYPERVISOR_IS_ON } from "../../config/libvirt";
-import type { Secrets } from "../../secrets";
+} from "../config";
+import { HYPERVISOR_IS_ON } from "../config/libvirt";
+import type { Secrets } from "../secrets";
 import { service } from "../services";
-import { readScript, scriptFile, sortedJson } from "../step";
+import { readScript, scriptFile, sortedJson } from "../core/step";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";

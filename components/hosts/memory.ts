@@ -1,4 +1,4 @@
-import type { HostConfig } from "../../config";
+import type { HostConfig } from "../config";
 
 /** MiB that a host was measured to use at rest, with a margin for peaks: by itself, and for each role. */
 const MEMORY_MIB = {

@@ -1,8 +1,8 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { Secrets } from "../../secrets";
-import { asRoot, FREEZE, RUNNER, scriptFile, sortedJson } from "../document";
-import { retryDroppedConnection, withMachine } from "../step";
+import type { Secrets } from "../secrets";
+import { asRoot, FREEZE, RUNNER, scriptFile, sortedJson } from "../core/document";
+import { retryDroppedConnection, withMachine } from "../core/step";
 import type { Host } from "./host";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */

@@ -1,7 +1,7 @@
-import { type Cloud, otherControllers } from "../../config";
-import { type Check, type StepContent, withParams } from "../document";
+import { type Cloud, otherControllers } from "../config";
+import { type Check, type StepContent, withParams } from "../core/document";
 import type { Host } from "../hosts/host";
-import { dropInPath, type IniSections, unitPath } from "../render";
+import { dropInPath, type IniSections, unitPath } from "../core/render";
 import {
   type Frontend,
   type Impact,
@@ -10,7 +10,7 @@ import {
   type ServiceFiles,
   type StagePlan,
   tcp,
-} from "../service";
+} from "../core/service";
 import { daemonUnit, dropIn, PERSISTENT, uwsgiDropIn, type Uwsgi, uwsgiIni } from "./oslo";
 
 /** OpenStack's release. Another one changes the schemas of its databases; a security update of a package doesn't. */

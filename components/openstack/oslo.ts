@@ -1,8 +1,8 @@
-import { type Cloud, hostsWith } from "../../config";
+import { type Cloud, hostsWith } from "../config";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
-import { FREEZE } from "../document";
+import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
-import { type IniSections, lines, MANAGED, secret } from "../render";
+import { type IniSections, lines, MANAGED, secret } from "../core/render";
 import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
 
 /** What OpenStack's services have in common: sections of their files, and the units that run them. Pure. */

@@ -1,8 +1,8 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import type { Cloud } from "../../config";
-import type { Context } from "../deploy";
-import { type Frontend, isApi } from "../service";
+import type { Cloud } from "../config";
+import type { Context } from "../core/deploy";
+import { type Frontend, isApi } from "../core/service";
 import { type ServiceName, servicesIn } from "../services";
 import { keystoneUrl, vipUrl } from "./oslo";
 

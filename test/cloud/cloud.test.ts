@@ -11,21 +11,21 @@ import {
   TokenClient,
   untilHealthy,
   vipHolder,
-} from "../../bench/lib";
-import { scriptFile } from "../../components/document";
-import type { Frontend } from "../../components/service";
+} from "../support/lab";
+import { scriptFile } from "../../components/core/document";
+import type { Frontend } from "../../components/core/service";
 import { servicesIn, servicesOf } from "../../components/services";
-import type { HostConfig } from "../../config";
-import { optionalServices } from "../../config/secret-names";
-import { plainSecrets } from "../../secrets";
+import type { HostConfig } from "../../components/config";
+import { optionalServices } from "../../components/config/secret-names";
+import { plainSecrets } from "../../components/secrets";
 import { committed, Scratch } from "./support/scratch";
-import { Guests } from "../../tools/guests";
-import { onHost } from "../../tools/hosts";
-import { eventually, type Json, OpenStack } from "../../tools/openstack";
-import { cloudFolder, ROOT } from "../../tools/stack";
+import { Guests } from "../../components/access/guests";
+import { onHost } from "../../components/access/ssh";
+import { eventually, type Json, OpenStack } from "../../components/access/openstack";
 import { CommandLines, initialState, machineState, type Residue } from "./support/machine";
 import { reach } from "./reach";
 import { createStack, WrittenVolume } from "./services";
+import { ROOT, cloudFolder } from "../../components/core/paths";
 
 /**
  * A whole cloud, from nothing to nothing: the committed development stack, with controllers that also carry network and

@@ -4,8 +4,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import puppeteer, { type Browser, type CookieData, type Page } from "puppeteer-core";
 import { program } from "../../tools/program";
-import { cloudFolder, stackCloud, stackOutputs } from "../../tools/stack";
-import { dashboardUrl } from "../../tools/tempest-conf";
+import { stackCloud, stackOutputs } from "../../cli/project/stack";
+import { dashboardUrl } from "../../cli/operations/tempest-conf";
+import { cloudFolder } from "../../components/core/paths";
 
 /**
  * test/cloud/dashboard.ts INSTANCE [PICTURE]: log in to Horizon as admin with a real browser, see an instance in its list, log

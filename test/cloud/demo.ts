@@ -3,9 +3,9 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { createInterface } from "node:readline";
-import { openLab, vipHolder } from "../../bench/lib";
+import { openLab, vipHolder } from "../support/lab";
 import { program } from "../../tools/program";
-import { ROOT } from "../../tools/stack";
+import { ROOT } from "../../components/core/paths";
 
 /**
  * ./cloud run npx tsx test/cloud/demo.ts: record docs/demo.svg. It deploys the lab `dev`, boots a server, switches off the controller with the public

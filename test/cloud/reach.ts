@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
-import type { Lab } from "../../bench/lib";
-import { Guests } from "../../tools/guests";
-import { onHost } from "../../tools/hosts";
-import { type Json, OpenStack } from "../../tools/openstack";
+import type { Lab } from "../support/lab";
+import { Guests } from "../../components/access/guests";
+import { onHost } from "../../components/access/ssh";
+import { type Json, OpenStack } from "../../components/access/openstack";
 
 interface Named {
   readonly id: string;

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
-import type { Lab } from "../../bench/lib";
-import { Guests } from "../../tools/guests";
-import { onHost } from "../../tools/hosts";
-import type { OpenStack } from "../../tools/openstack";
-import { eventually, Final, type Json } from "../../tools/openstack";
+import type { Lab } from "../support/lab";
+import { Guests } from "../../components/access/guests";
+import { onHost } from "../../components/access/ssh";
+import type { OpenStack } from "../../components/access/openstack";
+import { eventually, Final, type Json } from "../../components/access/openstack";
 
 /** A server with a volume that holds a secret text. */
 export class WrittenVolume {

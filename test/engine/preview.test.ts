@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { plainSecrets } from "../../secrets";
-import { nameOf, type Plan } from "../../tools/plan";
+import { plainSecrets } from "../../components/secrets";
+import { nameOf, type Plan } from "../../plan/plan";
 import { parsedCloud, readStackFile, SEED } from "../fixtures/config/fixtures";
 import { Project, REPOSITORY, tellTales, type Outcome } from "./support/engine";
 

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { nameOf, type Plan } from "../../tools/plan";
+import { nameOf, type Plan } from "../../plan/plan";
 import { readStackFile } from "../fixtures/config/fixtures";
 import { Project, REPOSITORY, type Outcome } from "./support/engine";
 

@@ -1,12 +1,12 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { changesOf } from "../../tools/report/changes";
-import { eventsOf } from "../../tools/report/events";
-import { report } from "../../tools/report/markdown";
-import { nameOf, type Plan } from "../../tools/plan";
-import { compare, type Planned } from "../../tools/report/compare";
-import { Room } from "../../tools/report/room";
+import { changesOf } from "../../plan/report/changes";
+import { eventsOf } from "../../plan/report/events";
+import { report } from "../../plan/report/markdown";
+import { nameOf, type Plan } from "../../plan/plan";
+import { compare, type Planned } from "../../plan/report/compare";
+import { Room } from "../../cli/project/room";
 import { readStackFile, set, stackFileText, type Options } from "../fixtures/config/fixtures";
 import { matchFile } from "../unit/support/snapshots";
 import { needPulumi, REPOSITORY } from "./support/engine";

@@ -2,16 +2,16 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { parse, stringify } from "yaml";
-import { openLab, untilHealthy } from "../../bench/lib";
+import { openLab, untilHealthy } from "../support/lab";
 import { Scratch } from "../cloud/support/scratch";
-import type { Finding } from "../../tools/precheck/judge";
-import { withoutSecrets } from "../../tools/report/room";
-import { cloudFolder, ROOT } from "../../tools/stack";
+import type { Finding } from "../../components/guards/precheck/judge";
+import { withoutSecrets } from "../../cli/project/room";
 import { type Options, stackFileText, SEED } from "../fixtures/config/fixtures";
 
 import { initialState, machineState, type Residue } from "../cloud/support/machine";
 import { FAULTS, PREFIX, written } from "./faults";
 import { Machines } from "./support/machines";
+import { ROOT, cloudFolder } from "../../components/core/paths";
 
 /**
  * The inventory backend, with the lab hosts of another stack as bare metal. The tests build on each other: the precheck
@@ -162,7 +162,7 @@ test.serial(
   async (t) => {
     t.timeout(20 * 60_000);
     const status = await metal.cloud(
-      ...["run", "node", "--require", "tsx/cjs", "tools/first-server.ts"],
+      ...["run", "node", "--require", "tsx/cjs", "components/guards/first-server.ts"],
     );
     // What it found goes with the cloud.
     const evidence = path.join(cloudFolder(METAL), "first-server.txt");

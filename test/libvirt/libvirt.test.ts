@@ -4,7 +4,7 @@ import * as path from "node:path";
 import test from "ava";
 import { readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import { imageEnvironment } from "../../components/hosts/libvirt";
-import { nameOf, type Plan } from "../../tools/plan";
+import { nameOf, type Plan } from "../../plan/plan";
 import { Project, REPOSITORY, type Outcome } from "../engine/support/engine";
 import { TestHypervisor } from "./support/hypervisor";
 

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
-import { plainSecrets } from "../../secrets";
+import { plainSecrets } from "../../components/secrets";
 import { parsedCloud, readStackFile, set, SEED } from "../fixtures/config/fixtures";
 import { Project, tellTales } from "../engine/support/engine";
 import type { Outcome } from "../unit/support/runner";

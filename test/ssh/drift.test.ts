@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import type { Finding } from "../../tools/drift/scan";
+import type { Finding } from "../../cli/operations/drift/scan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import type { Outcome as Said } from "../unit/support/runner";
 import { type Outcome, Project } from "../engine/support/engine";

@@ -15,11 +15,16 @@ import type { AddressInfo } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import type { Cloud } from "../../config";
-import { isReached, type Facts, type HostFacts, type Unreached } from "../../tools/precheck/facts";
-import { gather } from "../../tools/precheck/gather";
+import type { Cloud } from "../../components/config";
+import {
+  isReached,
+  type Facts,
+  type HostFacts,
+  type Unreached,
+} from "../../components/guards/precheck/facts";
+import { gather } from "../../components/guards/precheck/gather";
 import { readStackFile, set, parsedCloud } from "../fixtures/config/fixtures";
-import { sshKeyPair } from "../../secrets";
+import { sshKeyPair } from "../../components/secrets";
 import { freePort } from "../unit/support/runner";
 import { sshd } from "./support/sshd";
 

@@ -2,12 +2,12 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
-import { plainSecrets } from "../../secrets";
+import { plainSecrets } from "../../components/secrets";
 import { parsedCloud, readStackFile, set, type Options, SEED } from "../fixtures/config/fixtures";
 import { SERVICES, servicesIn } from "../../components/services";
-import { eventually } from "../../tools/openstack";
-import { runAgain } from "../../tools/pending";
-import { nameOf } from "../../tools/plan";
+import { eventually } from "../../components/access/openstack";
+import { runAgain } from "../../components/guards/leftovers";
+import { nameOf } from "../../plan/plan";
 import { Project, tellTales, type Outcome } from "../engine/support/engine";
 import { resourceName, World, type Received } from "./support/world";
 

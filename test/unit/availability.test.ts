@@ -1,5 +1,5 @@
 import test from "ava";
-import { hostsWith } from "../../config";
+import { hostsWith } from "../../components/config";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
-import { COMMON_NAMESPACES } from "../../components/options";
+import { COMMON_NAMESPACES } from "../../components/core/options";
 import { development, five, type SnapshotCloud } from "./support/clouds";
 import { Image, type Said } from "./support/image";
 import { inspect, planOf, stepsOf, type Document, type Planned } from "./support/plan";

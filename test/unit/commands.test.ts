@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
-import { forThisStack, program } from "../../cli/commands";
-import { withHostOption } from "../../cli/host";
+import { forThisStack, program } from "../../cli/program";
+import { withHostOption } from "../../cli/commands/host";
 import { changeLines, Progress } from "../../cli/progress";
 
 // ./cloud without a cloud.

@@ -13,9 +13,9 @@ import {
   parseSource,
   withFiles,
   type Cloud,
-} from "../../config";
-import { didYouMean } from "../../config/errors";
-import { LAB_DEFAULTS, withLabDefaults } from "../../config/lab-defaults";
+} from "../../components/config";
+import { didYouMean } from "../../components/config/errors";
+import { LAB_DEFAULTS, withLabDefaults } from "../../components/config/lab-defaults";
 import {
   formatAddress,
   formatCidr,
@@ -23,8 +23,8 @@ import {
   overlap,
   parseAddress,
   parseCidr,
-} from "../../config/network";
-import { jsonSchema, type JsonSchema } from "../../config/schema";
+} from "../../components/config/network";
+import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { stackFileSchema } from "../../tools/config-schema";
 import {
   mistakeFixtures,

@@ -1,14 +1,14 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import type { Service } from "../../components/service";
+import type { Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
 import { reasonsTable, servicesTable, withSections } from "../../tools/architecture";
 import { stackFileSchema } from "../../tools/config-schema";
-import { program } from "../../cli/commands";
-import { jsonSchema } from "../../config/schema";
-import { topologySvg } from "../../tools/topology";
-import { RULES } from "../../policy/rules";
+import { program } from "../../cli/program";
+import { jsonSchema } from "../../components/config/schema";
+import { topologySvg } from "../../components/access/topology";
+import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { effectsOfOptions } from "./support/effects";
 import { optionsReference, policiesTable, reference } from "./support/reference";
@@ -115,7 +115,7 @@ test("links lead to files that are there", (t) => {
 });
 
 test("files that are named are there", (t) => {
-  const folders = "bench|components|config|docs|policy|scripts|test|tools|toolchain";
+  const folders = "bench|cli|components|config|plan|docs|policy|scripts|test|tools|toolchain";
   const name = new RegExp(`\`((?:${folders})/[\\w./-]+|[\\w-]+\\.ts)\``, "g");
   for (const document of documents) {
     for (const [, file = ""] of read(document).matchAll(name)) {
@@ -151,7 +151,7 @@ test("decisions are numbered without a gap and have their three parts", (t) => {
 });
 
 /** Files that print messages. */
-const sources = ["cli", "components", "config", "policy", "scripts", "tools"]
+const sources = ["cli", "components", "plan", "policy", "scripts", "tools"]
   .flatMap((folder) =>
     fs
       .readdirSync(path.join(ROOT, folder), { recursive: true, encoding: "utf8" })
@@ -168,7 +168,7 @@ test("commands that documents and messages name are there", (t) => {
 
 test("no message sends a person past the checks of `./cloud up`", (t) => {
   // Its line is in every file on the hosts: another text would restart all daemons.
-  const allowed = ["components/render.ts"];
+  const allowed = ["components/core/render.ts"];
   const found = sources.filter((file) => read(file).includes("pulumi up"));
   t.deepEqual(found.sort(), allowed);
 });

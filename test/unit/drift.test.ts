@@ -2,23 +2,23 @@ import { setTimeout } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import test from "ava";
 import * as fc from "fast-check";
-import { FREEZE, RUNNER } from "../../components/document";
+import { FREEZE, RUNNER } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
-import { sortedJson } from "../../components/step";
-import { findingsInCloud } from "../../tools/drift/cloud";
-import { isSettled, repairPlan, summary } from "../../tools/drift/plan";
-import { previewProblem } from "../../tools/drift/repair";
-import { exitCode, type Scan, toJson, toText } from "../../tools/drift/report";
+import { sortedJson } from "../../components/core/step";
+import { findingsInCloud } from "../../cli/operations/drift/cloud";
+import { isSettled, repairPlan, summary } from "../../cli/operations/drift/plan";
+import { previewProblem } from "../../cli/operations/drift/repair";
+import { exitCode, type Scan, toJson, toText } from "../../cli/operations/drift/report";
 import {
   type Finding,
   findingsOf,
   type HostScan,
   scanHost,
   scanHosts,
-} from "../../tools/drift/scan";
-import { plannedSteps, type PlannedStep } from "../../tools/drift/steps";
-import { type CheckResult, HostError } from "../../tools/hosts";
-import type { Plan, ResourceState } from "../../tools/plan";
+} from "../../cli/operations/drift/scan";
+import { plannedSteps, type PlannedStep } from "../../cli/operations/drift/steps";
+import { type CheckResult, HostError } from "../../components/access/ssh";
+import type { Plan, ResourceState } from "../../plan/plan";
 import { room } from "./support/runner";
 
 // What `./cloud drift` makes of a state and of what hosts answer. The runner's own check is in step.test.ts and

@@ -1,7 +1,7 @@
 import test from "ava";
-import type { Cloud } from "../../config";
-import { hostLife, knownHosts, type KnownHost } from "../../tools/host-life";
-import type { ResourceState } from "../../tools/plan";
+import type { Cloud } from "../../components/config";
+import { hostLife, knownHosts, type KnownHost } from "../../components/guards/host-life";
+import type { ResourceState } from "../../plan/plan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";

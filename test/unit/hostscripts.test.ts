@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { readScript } from "../../components/step";
+import { readScript } from "../../components/core/step";
 import { room as emptyRoom, type Room, step } from "./support/runner";
 
 // The scripts that make others forget a host, and that drain one, through the runner. RabbitMQ, OVN, Nova and systemd are doubles:

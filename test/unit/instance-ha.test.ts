@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test, { type ExecutionContext } from "ava";
-import { eventually } from "../../tools/openstack";
+import { eventually } from "../../components/access/openstack";
 
 // components/openstack/instance-ha/instance-ha.py as it is, with programs and a Nova that are files: a host is silent while
 // silent/HOST is there, reports to Nova while reports/HOST is there, and its BMC writes power/HOST.

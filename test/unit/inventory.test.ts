@@ -1,6 +1,6 @@
 import test from "ava";
-import type { Cloud } from "../../config";
-import { knownHosts, sshConfig } from "../../tools/outputs";
+import type { Cloud } from "../../components/config";
+import { knownHosts, sshConfig } from "../../components/access/credentials";
 import {
   HOST_KEY,
   readStackFile,

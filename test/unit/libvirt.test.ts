@@ -1,7 +1,7 @@
 import test from "ava";
 import fc from "fast-check";
 import { hypervisorOf, hostSpec, loss, type HostSpec } from "../../components/hosts/libvirt";
-import type { Cloud } from "../../config";
+import type { Cloud } from "../../components/config";
 import {
   HOST_KEY,
   parsedCloud,

@@ -1,7 +1,7 @@
 import * as http from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "ava";
-import { OpenStack } from "../../tools/openstack";
+import { OpenStack } from "../../components/access/openstack";
 
 test("a client whose token has expired logs in again, once", async (t) => {
   let valid = "";

@@ -1,5 +1,5 @@
 import test from "ava";
-import { matching } from "../../tools/pending";
+import { matching } from "../../components/guards/leftovers";
 
 test("only what was to be made is taken for what a killed run has left", (t) => {
   const list = [

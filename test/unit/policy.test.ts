@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { type Judged, RULES, violations } from "../../policy/rules";
-import { tlsKey } from "../../secrets";
-import { openssl } from "../../cli/certificate";
+import { type Judged, RULES, violations } from "../../components/guards/rules";
+import { tlsKey } from "../../components/secrets";
+import { openssl } from "../../cli/commands/certificate";
 import { parsedCloud, readStackFile, type Options, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";

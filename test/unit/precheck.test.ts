@@ -1,9 +1,9 @@
 import test from "ava";
 import { servicesOf } from "../../components/services";
-import { portsNeeded } from "../../config/inventory";
-import { networkNames, type Cloud, type HostConfig } from "../../config";
-import { sshKeyPair } from "../../secrets";
-import { keyOf, publicKey, table } from "../../tools/precheck";
+import { portsNeeded } from "../../components/config/inventory";
+import { networkNames, type Cloud, type HostConfig } from "../../components/config";
+import { sshKeyPair } from "../../components/secrets";
+import { keyOf, publicKey, table } from "../../components/guards/precheck";
 import {
   parseFacts,
   parseIpmi,
@@ -13,9 +13,14 @@ import {
   type HostFacts,
   type Link,
   type Unreached,
-} from "../../tools/precheck/facts";
-import { wanted } from "../../tools/precheck/gather";
-import { fingerprint, guidForms, judge, type Finding } from "../../tools/precheck/judge";
+} from "../../components/guards/precheck/facts";
+import { wanted } from "../../components/guards/precheck/gather";
+import {
+  fingerprint,
+  guidForms,
+  judge,
+  type Finding,
+} from "../../components/guards/precheck/judge";
 import { readStackFile, parsedCloud } from "../fixtures/config/fixtures";
 
 // What the precheck makes of facts. The facts of hosts that are as the production example says, and one thing wrong each.

@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import test from "ava";
 import fc from "fast-check";
 import { hostsRunning, SERVICES, servicesIn } from "../../components/services";
-import { optionalServices, rotatableNames } from "../../config/secret-names";
-import { jsonSchema, type JsonSchema } from "../../config/schema";
-import { isDroppedConnection } from "../../components/step";
-import type { Cloud } from "../../config";
-import { plainSecrets } from "../../secrets";
-import { explain } from "../../tools/explain";
+import { optionalServices, rotatableNames } from "../../components/config/secret-names";
+import { jsonSchema, type JsonSchema } from "../../components/config/schema";
+import { isDroppedConnection } from "../../components/core/step";
+import type { Cloud } from "../../components/config";
+import { plainSecrets } from "../../components/secrets";
+import { explain } from "../../plan/explain";
 import { parsedCloud, set, type Options, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five, type SnapshotCloud } from "./support/clouds";
 import {

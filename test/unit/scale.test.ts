@@ -1,8 +1,8 @@
 import { createHook } from "node:async_hooks";
 import * as fs from "node:fs";
 import test from "ava";
-import type * as config from "../../config";
-import { sshKeyPair } from "../../secrets";
+import type * as config from "../../components/config";
+import { sshKeyPair } from "../../components/secrets";
 import { type Options, readStackFile } from "../fixtures/config/fixtures";
 import { planOf } from "./support/plan";
 

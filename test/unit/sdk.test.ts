@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import test from "ava";
-// The module itself, as sdk.ts changes it.
+// The module itself, as components/core/traces.ts changes it.
 // eslint-disable-next-line @typescript-eslint/no-require-imports
 import debuggable = require("@pulumi/pulumi/runtime/debuggable");
-import { withoutTraces } from "../../sdk";
+import { withoutTraces } from "../../components/core/traces";
 
-/** sdk.ts reaches into what the SDK does not declare: these fail when another version of it has it no more. */
+/** components/core/traces.ts reaches into what the SDK does not declare: these fail when another version of it has it no more. */
 
 interface Traced {
   readonly _debugStackTrace?: string;

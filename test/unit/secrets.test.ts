@@ -4,8 +4,8 @@ import * as path from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import test from "ava";
 import fc from "fast-check";
-import { ConfigError, loadSecretInputs, type SecretInputs } from "../../config";
-import { rotatableNames } from "../../config/secret-names";
+import { ConfigError, loadSecretInputs, type SecretInputs } from "../../components/config";
+import { rotatableNames } from "../../components/config/secret-names";
 import {
   cephxKey,
   credentialRepository,
@@ -18,9 +18,9 @@ import {
   sshKeyPair,
   tlsKey,
   type DerivationKey,
-} from "../../secrets";
-import { openssl } from "../../cli/certificate";
-import { certificateKey, checkPair } from "../../tools/valid-config";
+} from "../../components/secrets";
+import { openssl } from "../../cli/commands/certificate";
+import { certificateKey, checkPair } from "../../components/guards/certificate";
 import {
   parsedCloud,
   project,

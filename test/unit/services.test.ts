@@ -1,10 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { scriptFile } from "../../components/document";
-import type { Port } from "../../components/service";
+import { scriptFile } from "../../components/core/document";
+import type { Port } from "../../components/core/service";
 import { hostsRunning, SERVICES, servicesIn, servicesOf } from "../../components/services";
-import type { Cloud } from "../../config";
+import type { Cloud } from "../../components/config";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
 

@@ -4,16 +4,16 @@ import * as http from "node:http";
 import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import type { Cloud } from "../../config";
-import { optionalServices } from "../../config/secret-names";
-import { tempestConf } from "../../tools/tempest-conf";
-import { exclusions, listTests, selection, summary } from "../../tools/verify";
+import type { Cloud } from "../../components/config";
+import { optionalServices } from "../../components/config/secret-names";
+import { tempestConf } from "../../cli/operations/tempest-conf";
+import { exclusions, listTests, selection, summary } from "../../cli/commands/verify";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { temporaryFolder } from "./support/runner";
 
 // What `./cloud verify` is made of, without a cloud.
 
-const FILES = path.join(__dirname, "../tempest");
+const FILES = path.join(__dirname, "../../scripts/tempest");
 const EXCLUDE = fs.readFileSync(path.join(FILES, "exclude.txt"), "utf8");
 
 const addressOf = (server: http.Server): string =>

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { eventually } from "../../tools/openstack";
+import { eventually } from "../../components/access/openstack";
 import { freePort, until } from "./support/runner";
 
 // components/hosts/watchdog/watchdog.py with real processes. Each has a file with its process id, as MariaDB has.

@@ -1,8 +1,8 @@
 import * as path from "node:path";
-import type { Cloud, HostConfig } from "../../../config";
-import type { Check } from "../../document";
-import { dropInPath, lines, MANAGED, secret, URGENT } from "../../render";
-import type { Frontend, Service, ServiceFiles, Target } from "../../service";
+import type { Cloud, HostConfig } from "../../config";
+import type { Check } from "../../core/document";
+import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
+import type { Frontend, Service, ServiceFiles, Target } from "../../core/service";
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const CERTIFICATE = "/etc/haproxy/certs/public.pem";

@@ -1,10 +1,10 @@
 import * as path from "node:path";
-import { type Cloud, hostsWith } from "../../../config";
-import { type Check, scriptFile } from "../../document";
+import { type Cloud, hostsWith } from "../../config";
+import { type Check, scriptFile } from "../../core/document";
 import type { Fencing } from "../../hosts/fencing";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../render";
-import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../service";
+import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../core/render";
+import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");

@@ -1,8 +1,8 @@
-import type { Cloud } from "../../../config";
-import { once } from "../../../config/once";
-import type { Check } from "../../document";
-import { lines } from "../../render";
-import { type Service, tcp } from "../../service";
+import type { Cloud } from "../../config";
+import { once } from "../../config/once";
+import type { Check } from "../../core/document";
+import { lines } from "../../core/render";
+import { type Service, tcp } from "../../core/service";
 import { firewallFiles } from "../firewall";
 
 /** The kernel runs with the planned settings and the host is up. */

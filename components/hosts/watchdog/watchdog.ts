@@ -1,6 +1,6 @@
-import { sortedJson, scriptFile } from "../../document";
-import { programUnit } from "../../render";
-import { type Service, type Target, type Watched } from "../../service";
+import { sortedJson, scriptFile } from "../../core/document";
+import { programUnit } from "../../core/render";
+import { type Service, type Target, type Watched } from "../../core/service";
 import { hostsRunning, servicesOf } from "../../services";
 
 const PROGRAM = "/usr/local/lib/openstack-ha/watchdog.py";

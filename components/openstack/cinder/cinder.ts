@@ -1,5 +1,5 @@
-import { lines, secret, uuidFor } from "../../render";
-import type { Service } from "../../service";
+import { lines, secret, uuidFor } from "../../core/render";
+import type { Service } from "../../core/service";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {

@@ -1,4 +1,4 @@
-import type { Service } from "../../service";
+import type { Service } from "../../core/service";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import { authtokenSection, cacheSection, databaseSection } from "../oslo";

@@ -1,5 +1,5 @@
-import { secret } from "../../render";
-import type { Service } from "../../service";
+import { secret } from "../../core/render";
+import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import {
   accountSection,

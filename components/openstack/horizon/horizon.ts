@@ -1,8 +1,8 @@
-import type { Cloud } from "../../../config";
-import { type Check, withParams } from "../../document";
+import type { Cloud } from "../../config";
+import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { lines, secret } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { lines, secret } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { schemaStage } from "../api";
 import { apiHosts, apisOnly, DATABASE_TIMEOUT, keystoneUrl } from "../oslo";
 

@@ -1,7 +1,7 @@
-import { hostsWith } from "../../../config";
-import { type Check, scriptFile, sortedJson, withParams } from "../../document";
-import { programUnit, secret, unitPath } from "../../render";
-import type { Service, ServiceFiles, Target } from "../../service";
+import { hostsWith } from "../../config";
+import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
+import { programUnit, secret, unitPath } from "../../core/render";
+import type { Service, ServiceFiles, Target } from "../../core/service";
 import { monitors } from "../../shared/ceph-client/ceph-client";
 import { keystoneUrl } from "../oslo";
 

@@ -1,9 +1,9 @@
-import { type Cloud, otherControllers } from "../../../config";
-import { credentialRepository, fernetRepository, type KeyFile } from "../../../secrets";
-import { type Check, withParams } from "../../document";
+import { type Cloud, otherControllers } from "../../config";
+import { credentialRepository, fernetRepository, type KeyFile } from "../../secrets";
+import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections, secret } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { dropInPath, type IniSections, secret } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { configFolder, databaseStage } from "../api";
 import {
   cacheSection,

@@ -1,7 +1,7 @@
-import type { Cloud } from "../../../config";
-import { type Check, scriptFile, withParams } from "../../document";
-import { dropInPath, secret } from "../../render";
-import type { Service, ServiceFiles } from "../../service";
+import type { Cloud } from "../../config";
+import { type Check, scriptFile, withParams } from "../../core/document";
+import { dropInPath, secret } from "../../core/render";
+import type { Service, ServiceFiles } from "../../core/service";
 import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";

@@ -1,6 +1,6 @@
-import type { IniSections } from "../../render";
-import type { Cloud } from "../../../config";
-import type { Service } from "../../service";
+import type { IniSections } from "../../core/render";
+import type { Cloud } from "../../config";
+import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import {
   accountSection,

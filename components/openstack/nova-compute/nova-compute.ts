@@ -1,9 +1,9 @@
-import { type Cloud, type HostConfig, hostsWith } from "../../../config";
-import { once } from "../../../config/once";
-import { type Check, scriptFile, type StepContent, withParams } from "../../document";
+import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { once } from "../../config/once";
+import { type Check, scriptFile, type StepContent, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections, lines, secret, uuidFor } from "../../render";
-import { type Service, type ServiceFiles, type Target, tcp } from "../../service";
+import { dropInPath, type IniSections, lines, secret, uuidFor } from "../../core/render";
+import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { keyringFile, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";

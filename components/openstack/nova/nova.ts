@@ -1,7 +1,7 @@
-import { type Cloud, hostsWith } from "../../../config";
+import { type Cloud, hostsWith } from "../../config";
 import type { Host } from "../../hosts/host";
-import { type IniSections, secret } from "../../render";
-import type { Service } from "../../service";
+import { type IniSections, secret } from "../../core/render";
+import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import {

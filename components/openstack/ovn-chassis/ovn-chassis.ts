@@ -1,8 +1,8 @@
-import type { Cloud } from "../../../config";
-import { type Check, withParams } from "../../document";
+import type { Cloud } from "../../config";
+import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { lines, programUnit, unitPath } from "../../render";
-import { type Service, type ServiceFiles, udp } from "../../service";
+import { lines, programUnit, unitPath } from "../../core/render";
+import { type Service, type ServiceFiles, udp } from "../../core/service";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 
 /** The bridge that carries the tunnels where packets are switched in userspace, and the one to the outside. */

@@ -1,8 +1,8 @@
-import { type Cloud, hostsWith, otherControllers } from "../../../config";
-import { type Check, scriptFile, sortedJson, withParams } from "../../document";
+import { type Cloud, hostsWith, otherControllers } from "../../config";
+import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { dropInPath, lines } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 
 /** Ports of OVN's two databases, for clients and among themselves. */
 const DATABASES = { nb: { port: 6641, raft: 6643 }, sb: { port: 6642, raft: 6644 } } as const;

@@ -1,4 +1,4 @@
-import type { Service } from "../../service";
+import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { authtokenSection, databaseSection } from "../oslo";
 

@@ -1,7 +1,7 @@
-import { type Cloud, type HostConfig, hostsWith } from "../../../config";
-import type { Check } from "../../document";
-import { type IniSections, secret, uuidFor } from "../../render";
-import type { Service, ServiceFiles } from "../../service";
+import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import type { Check } from "../../core/document";
+import { type IniSections, secret, uuidFor } from "../../core/render";
+import type { Service, ServiceFiles } from "../../core/service";
 
 /** Pools by what is in them. */
 export const POOLS = ["images", "vms", "volumes"] as const;

@@ -1,8 +1,8 @@
-import { type Cloud, hostsWith } from "../../../config";
-import { type Check, TURN_SECONDS, withParams } from "../../document";
+import { type Cloud, hostsWith } from "../../config";
+import { type Check, TURN_SECONDS, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { lines, secret, uuidFor } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { lines, secret, uuidFor } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { CEPH_USERS, monitors, POOLS } from "../ceph-client/ceph-client";
 
 /** Ceph works on this host, and no object lacks a copy. */

@@ -1,8 +1,8 @@
-import { type Cloud, hostsWith } from "../../../config";
-import { type Check, scriptFile, withParams } from "../../document";
+import { type Cloud, hostsWith } from "../../config";
+import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { type IniSections, programUnit, unitPath, URGENT } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { type IniSections, programUnit, unitPath, URGENT } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 
 const CHECK_PORT = 9200;
 

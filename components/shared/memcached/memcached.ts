@@ -1,7 +1,7 @@
-import { type Cloud, hostsWith } from "../../../config";
-import { type Check, withParams } from "../../document";
-import { dropInPath, lines, URGENT } from "../../render";
-import { type Service, tcp } from "../../service";
+import { type Cloud, hostsWith } from "../../config";
+import { type Check, withParams } from "../../core/document";
+import { dropInPath, lines, URGENT } from "../../core/render";
+import { type Service, tcp } from "../../core/service";
 
 const PORT = 11211;
 const files = ["/etc/memcached.conf", dropInPath("memcached")];

@@ -1,8 +1,8 @@
-import { type Cloud, hostsWith } from "../../../config";
-import { type Check, scriptFile, withParams } from "../../document";
+import { type Cloud, hostsWith } from "../../config";
+import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines, MANAGED, secret } from "../../render";
-import { type Service, type ServiceFiles, tcp } from "../../service";
+import { dropInPath, lines, MANAGED, secret } from "../../core/render";
+import { type Service, type ServiceFiles, tcp } from "../../core/service";
 
 const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
 const DROP_IN = dropInPath("rabbitmq-server");

@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { withoutSecrets } from "../../../tools/report/room";
-import { cloudFolder, ROOT } from "../../../tools/stack";
+import { withoutSecrets } from "../../../cli/project/room";
+import { ROOT, cloudFolder } from "../../../components/core/paths";
 
 /** The file of the committed stack `dev` without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
 export function committed(prefix: string): string {

@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { linkProject, ownEnvironment, runPulumi } from "../../../tools/engine";
-import type { Outcome as Ended } from "../../../tools/process";
+import { linkProject, ownEnvironment, runPulumi } from "../../../cli/project/pulumi";
+import type { Outcome as Ended } from "../../../components/core/process";
 import { stackFileText, type Options, SEED } from "../../fixtures/config/fixtures";
 
 /** The real engine on this program, in a project folder, a state backend and a lab's folder of a test's own. */

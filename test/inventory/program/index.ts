@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Lab } from "../../../components/hosts/lab";
-import { loadCloud } from "../../../config";
-import { Secrets } from "../../../secrets";
+import { loadCloud } from "../../../components/config";
+import { Secrets } from "../../../components/secrets";
 
 // Lab hosts as Debian's installer leaves them, without the packages of a lab's images, which another stack uses as bare metal.
 pulumi.runtime.registerStackTransformation(({ name, opts, props }) => {

@@ -2,15 +2,15 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { ROOT } from "../../../tools/stack";
 import { committed } from "../../cloud/support/scratch";
-import type { Cloud } from "../../../config";
-import { withLabDefaults } from "../../../config/lab-defaults";
-import { plainSecrets, sshKeyPair } from "../../../secrets";
-import { eventually } from "../../../tools/openstack";
-import { knownHosts, sshConfig } from "../../../tools/outputs";
+import type { Cloud } from "../../../components/config";
+import { withLabDefaults } from "../../../components/config/lab-defaults";
+import { plainSecrets, sshKeyPair } from "../../../components/secrets";
+import { eventually } from "../../../components/access/openstack";
+import { knownHosts, sshConfig } from "../../../components/access/credentials";
 import { Project } from "../../engine/support/engine";
 import { type Options, optionsOf, parsedCloud, SEED } from "../../fixtures/config/fixtures";
+import { ROOT } from "../../../components/core/paths";
 
 /** Bare metal for a test: the lab hosts of a stack that deploys nothing on them. */
 export class Machines {

@@ -1,7 +1,7 @@
-import { Deployment } from "../../../components/deploy";
+import { Deployment } from "../../../components/core/deploy";
 import { Libvirt } from "../../../components/hosts/libvirt";
-import { loadCloud } from "../../../config";
-import { Secrets } from "../../../secrets";
+import { loadCloud } from "../../../components/config";
+import { Secrets } from "../../../components/secrets";
 
 // The first host of a stack on libvirt, up to and including its base: what fits a small machine without KVM.
 const { hosts, ...rest } = loadCloud();

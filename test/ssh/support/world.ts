@@ -1,8 +1,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { Cloud, HostConfig } from "../../../config";
-import { sshKeyPair } from "../../../secrets";
+import type { Cloud, HostConfig } from "../../../components/config";
+import { sshKeyPair } from "../../../components/secrets";
 import { REPOSITORY, type Project } from "../../engine/support/engine";
 import { SEED } from "../../fixtures/config/fixtures";
 import { sshd } from "./sshd";

@@ -1,4 +1,4 @@
-import { optionalServices } from "../../../config/secret-names";
+import { optionalServices } from "../../../components/config/secret-names";
 import { readStackFile, type Options } from "../../fixtures/config/fixtures";
 
 /** The clouds whose files are kept as snapshots and shown to the daemons' own checkers. */

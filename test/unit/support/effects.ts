@@ -1,10 +1,10 @@
-import { contentOf, type Context, stagesOf } from "../../../components/deploy";
-import { RUNNER } from "../../../components/document";
+import { contentOf, type Context, stagesOf } from "../../../components/core/deploy";
+import { RUNNER } from "../../../components/core/document";
 import type { Host } from "../../../components/hosts/host";
 import { servicesOf } from "../../../components/services";
-import type { Cloud } from "../../../config";
-import type { ResourceState } from "../../../tools/plan";
-import { eventsOf } from "../../../tools/report/events";
+import type { Cloud } from "../../../components/config";
+import type { ResourceState } from "../../../plan/plan";
+import { eventsOf } from "../../../plan/report/events";
 import { type Options, set } from "../../fixtures/config/fixtures";
 import { five } from "./clouds";
 

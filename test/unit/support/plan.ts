@@ -6,7 +6,7 @@ import type {
 } from "@pulumi/pulumi/proto/resource_pb";
 import { MockMonitor, type MockResourceArgs } from "@pulumi/pulumi/runtime/mocks";
 import * as runtimeSettings from "@pulumi/pulumi/runtime/settings";
-import { RUNNER, type StepDocument, withoutSudo } from "../../../components/document";
+import { RUNNER, type StepDocument, withoutSudo } from "../../../components/core/document";
 import { parsedCloud, project, type Options, SEED } from "../../fixtures/config/fixtures";
 
 /**

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
-import type { JsonSchema } from "../../../config/schema";
-import type { Rule } from "../../../policy/rules";
+import type { JsonSchema } from "../../../components/config/schema";
+import type { Rule } from "../../../components/guards/rules";
 import { table } from "../../../tools/architecture";
 
 /** Reference documents, which docs.test.ts writes and compares. */

@@ -1,6 +1,6 @@
 import fc from "fast-check";
-import { networkNames } from "../../../config";
-import { formatAddress, formatCidr, parseCidr } from "../../../config/network";
+import { networkNames } from "../../../components/config";
+import { formatAddress, formatCidr, parseCidr } from "../../../components/config/network";
 import type { Options } from "../../fixtures/config/fixtures";
 
 /**

@@ -1,0 +1,18 @@
+import { imageSpecs } from "../../components/hosts/lab";
+import { sortedJson } from "../../components/core/step";
+import { Secrets } from "../../components/secrets";
+import { execute } from "../../components/core/process";
+import { stackCloud } from "../project/stack";
+
+/** Tests that ask the daemons' own parsers need the images, and no lab. */
+export async function run(stack: string): Promise<number> {
+  const cloud = stackCloud(stack);
+  // Names and versions of secrets, never a value.
+  const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
+  for (const [name, spec] of imageSpecs(cloud, secrets)) {
+    console.log(`image ${name}`);
+    process.env.LAB_SPEC = sortedJson(spec);
+    if ((await execute("scripts/lab/lab", ["image"])) !== 0) return 1;
+  }
+  return 0;
+}

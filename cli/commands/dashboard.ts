@@ -1,0 +1,19 @@
+import * as os from "node:os";
+import { hasCompute } from "../../components/services";
+import { stackCloud, stackOutputs } from "../project/stack";
+import { dashboardUrl } from "../operations/tempest-conf";
+import { announce } from "../terminal";
+
+export function run(stack: string): void {
+  const cloud = stackCloud(stack);
+  announce(cloud);
+  if (!hasCompute(cloud)) throw new Error("a cloud of controllers alone has no dashboard");
+  const url = dashboardUrl(cloud);
+  console.log(`address   ${url}
+user      admin
+password  ${stackOutputs(stack).adminPassword}
+
+If your browser is on another machine, it reaches the address through this one:
+  ssh -N -D 1080 ${os.userInfo().username}@${os.hostname()}
+  chromium --proxy-server=socks5://localhost:1080 ${url}`);
+}

@@ -1,0 +1,9 @@
+import { execute } from "../../components/core/process";
+
+export function run(
+  _: string,
+  __: unknown,
+  [program, ...args]: readonly [string, ...string[]],
+): Promise<number> {
+  return execute(program, args);
+}

@@ -1,0 +1,83 @@
+import { sortedJson } from "../../../components/core/step";
+import { runPulumi } from "../../project/pulumi";
+import {
+  BLINDED,
+  failure,
+  nameOf,
+  parsePlan,
+  type Plan,
+  QUIET,
+  type ResourceState,
+} from "../../../plan/plan";
+import { type Finding, type HostScan, timed } from "./scan";
+import { ROOT } from "../../../components/core/paths";
+
+/** What is in the cloud's API and other than it was applied, as the engine's own plan says after it has read it. */
+
+const PREVIEW_SECONDS = 300;
+
+/** The resources in the cloud's API. */
+export function resourcesOf(state: readonly ResourceState[]): ResourceState[] {
+  return state.filter(({ type }) => type.startsWith("openstack:"));
+}
+
+/** Read them all, and compare. Nothing is changed, also not what the engine keeps of them. */
+export async function scanApi(
+  stack: string,
+  resources: readonly ResourceState[],
+): Promise<HostScan> {
+  return timed("cloud", resources.length, async () => {
+    const targets = resources.flatMap(({ urn }) => ["--target", urn]);
+    const plan = await previewed(["--refresh", "--stack", stack, ...targets]);
+    return { findings: findingsInCloud(plan, resources) };
+  });
+}
+
+/** @throws Error with what pulumi complained about. */
+export async function previewed(args: readonly string[]): Promise<Plan> {
+  const limit = ["timeout", String(PREVIEW_SECONDS)];
+  const outcome = await runPulumi(ROOT, process.env, limit, ["preview", "--json", ...args]);
+  if (outcome.status === 124) throw new Error(`pulumi preview took over ${PREVIEW_SECONDS} s`);
+  if (outcome.status !== 0) throw new Error(`pulumi preview failed: ${failure(outcome)}`);
+  return parsePlan(outcome.stdout);
+}
+
+/** What somebody has changed or removed; not what the configuration wants otherwise since it was applied. */
+export function findingsInCloud({ steps }: Plan, applied: readonly ResourceState[]): Finding[] {
+  const known = new Map(applied.map((each) => [each.urn, each]));
+  // One that is replaced is in the plan once for each of its halves.
+  const seen = new Set<string>();
+  return steps.flatMap((step): Finding[] => {
+    const before = known.get(step.urn);
+    if (!before || QUIET.has(step.op) || seen.has(step.urn)) return [];
+    seen.add(step.urn);
+    const at = { host: "cloud", step: nameOf(step.urn), kind: "resource" } as const;
+    if (step.op === "create")
+      return [{ ...at, what: shortType(before.type), found: "it is gone", recreated: true }];
+    const found = step.oldState?.inputs ?? {};
+    const wanted = step.newState?.inputs ?? {};
+    const recreated = step.op === "update" ? {} : ({ recreated: true } as const);
+    return (step.diffReasons ?? [])
+      .filter((key) => equal(wanted[key], before.inputs?.[key]))
+      .map((key) => ({
+        ...at,
+        ...recreated,
+        what: key,
+        found: `expected ${shown(wanted[key])}, got ${shown(found[key])}`,
+      }));
+  });
+}
+
+/** A value that the plan hides cannot be compared: it is taken as applied. */
+function equal(planned: unknown, applied: unknown): boolean {
+  return planned === BLINDED || sortedJson(planned ?? null) === sortedJson(applied ?? null);
+}
+
+function shown(value: unknown): string {
+  return value === undefined ? "none" : JSON.stringify(value);
+}
+
+/** `EndpointV3` of `openstack:identity/endpointV3:EndpointV3`. */
+function shortType(type: string): string {
+  return type.split(":").at(-1) ?? type;
+}

@@ -1,0 +1,67 @@
+import { PARALLEL } from "../../project/pulumi";
+import { BLINDED, nameOf, type Plan, type ResourceState } from "../../../plan/plan";
+import { execute, STDERR } from "../../../components/core/process";
+import { previewed } from "./cloud";
+import type { Repair, RepairPlan } from "./plan";
+
+/**
+ * Running steps again through the engine. A step has nothing to delete, so to replace one is to run it: what it is made of
+ * stays the same, and so does all that depends on it.
+ */
+
+/**
+ * What the engine would do, before anybody is asked.
+ * @throws Error if it is more than the plan, or something else than was applied last.
+ */
+export async function previewPlan(
+  stack: string,
+  state: readonly ResourceState[],
+  plan: RepairPlan,
+): Promise<void> {
+  if (!plan.steps.length) return;
+  const previewedPlan = await previewed(["--stack", stack, ...replacing(plan.steps)]);
+  const problem = previewProblem(previewedPlan, state, plan);
+  if (problem !== undefined) throw new Error(problem);
+}
+
+/** Why a repair would do something else than it says. */
+export function previewProblem(
+  { steps }: Plan,
+  state: readonly ResourceState[],
+  plan: RepairPlan,
+): string | undefined {
+  const wanted = new Set(plan.steps.map(({ urn }) => urn));
+  const applied = new Map(state.map((each) => [each.urn, each]));
+  for (const { op, urn, newState } of steps) {
+    if (op === "same") continue;
+    if (!wanted.has(urn))
+      return `the repair would also ${op} ${nameOf(urn)}. Fix: run \`./cloud up\` first`;
+    const planned = newState?.inputs?.stdin;
+    if (planned === undefined || planned === BLINDED) continue;
+    if (planned !== applied.get(urn)?.inputs?.stdin) {
+      return (
+        `${nameOf(urn)} has changes that \`up\` has not applied yet. ` +
+        "Fix: run `./cloud preview`, then `./cloud up`"
+      );
+    }
+  }
+  return undefined;
+}
+
+/** Run the steps; then, with an API that works again, put right what is in it. */
+export async function applyPlan(stack: string, { steps, resources }: RepairPlan): Promise<void> {
+  if (steps.length) await up(stack, ["--parallel", String(PARALLEL), ...replacing(steps)]);
+  if (resources.length)
+    await up(stack, ["--refresh", ...resources.flatMap(({ urn }) => ["--target", urn])]);
+}
+
+/** The person sees pulumi's own output. Standard output is for what was found, also as JSON. */
+async function up(stack: string, args: readonly string[]): Promise<void> {
+  const options = ["--non-interactive", "--yes", "--skip-preview", "--suppress-outputs"];
+  if ((await execute("pulumi", ["up", ...options, "--stack", stack, ...args], STDERR)) !== 0)
+    throw new Error("pulumi failed: see the error above");
+}
+
+function replacing(steps: readonly Repair[]): string[] {
+  return steps.flatMap(({ urn }) => ["--target-replace", urn]);
+}

@@ -1,0 +1,81 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { violations } from "../../components/guards/rules";
+import { runPulumi } from "../project/pulumi";
+import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
+import { compare } from "../../plan/report/compare";
+import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
+import { planned } from "../project/room";
+import { stackCloud } from "../project/stack";
+import { ROOT } from "../../components/core/paths";
+
+/**
+ * `./cloud preview --report`: what a change does, as Markdown for the comment of a pull request. With a base, it needs no state, secret
+ * or host.
+ */
+export async function writeReport(stack: string, options: Options): Promise<void> {
+  const { base, limit, output } = options;
+  try {
+    if (limit !== undefined && limit < LEAST_LIMIT)
+      throw new Error(`--limit: expected at least ${LEAST_LIMIT} bytes, got ${limit}`);
+    const { plan, ...rest } = await planOf(stack, base);
+    const text = report(plan, { stack, limit, ...rest });
+    if (output === undefined) process.stdout.write(text);
+    else fs.writeFileSync(output, text);
+  } catch (error) {
+    // For the comment, or a former report would stay there.
+    const reason = (error as Error).message.replaceAll(/^/gm, "    ");
+    if (output) fs.writeFileSync(output, `## \`${stack}\`: the preview failed\n\n${reason}\n`);
+    throw error;
+  }
+}
+
+interface Options {
+  readonly base?: string;
+  readonly limit?: number;
+  readonly output?: string;
+}
+
+type Planned = Pick<ReportOptions, "notes" | "violations"> & { readonly plan: Plan };
+
+async function planOf(stack: string, base?: string): Promise<Planned> {
+  const { notes, plan } =
+    base === undefined ? await sinceLastUp(stack) : await between(stack, base);
+  const { backend, hosts } = stackCloud(stack);
+  const documents = plan.steps.flatMap(({ newState }) => documentOf(newState) ?? []);
+  return { plan, notes, violations: violations({ lab: backend === "lab", hosts, documents }) };
+}
+
+async function sinceLastUp(stack: string) {
+  const command = ["preview", "--stack", stack, "--json", "--show-sames"];
+  const outcome = await runPulumi(ROOT, process.env, [], command);
+  if (outcome.status !== 0) throw new Error(failure(outcome));
+  return {
+    plan: parsePlan(outcome.stdout),
+    notes: ["Compared with the stack's state: what was last applied."],
+  };
+}
+
+export async function between(stack: string, base: string) {
+  needCheckout(base);
+  const after = await planned(ROOT, stack);
+  if (!fs.existsSync(path.join(base, `Pulumi.${stack}.yaml`)))
+    return { plan: after.plan, notes: ["The base has no such stack: all of it is new."] };
+  return {
+    plan: compare(await planned(base, stack), after),
+    notes: [
+      "Compared with a cloud deployed from the base of this change. The seed, passphrase and state of the real one were not used.",
+      "Merging applies nothing: somebody has to run `./cloud up`.",
+    ],
+  };
+}
+
+/** With a mistyped base, the whole stack would look new. */
+function needCheckout(base: string): void {
+  if (!fs.existsSync(path.join(base, "Pulumi.yaml")))
+    throw new Error(
+      `--base ${base}: expected another checkout of this repository, got no Pulumi.yaml there. Fix: git worktree add ${base} main`,
+    );
+  if (!fs.existsSync(path.join(base, "node_modules")))
+    throw new Error(`--base ${base}: its packages are not installed. Fix: run \`npm ci\` there`);
+}

@@ -1,0 +1,176 @@
+import { createRequire } from "node:module";
+import { Argument, Command, Help, InvalidArgumentError, Option } from "commander";
+import type * as environment from "./project/environment";
+
+/**
+ * All commands, for `./cloud --help` and docs/commands.md. This file loads nothing heavy: what a command does is in a file of its
+ * name, which is loaded when it runs.
+ */
+
+export const FOUND_PROBLEM = 1;
+export const COULD_NOT_RUN = 2;
+
+/** An error of the cloud, and not of the command. */
+export class Problem extends Error {}
+
+/** A message whose suggested commands are for the stack that it is about, and not for `dev`. */
+export function forThisStack(message: string, stack = process.env.STACK ?? "dev"): string {
+  if (stack === "dev") return message;
+  const groups = program.commands.filter(({ commands }) => commands.length > 0);
+  const names = groups.map((each) => each.name()).join("|");
+  const suggested = `\\./cloud ((${names}) \\w+|(?!(${names})\\b)\\w+)\\b(?![^;\`\\n]* -s )`;
+  return message.replace(new RegExp(suggested, "g"), `$& -s ${stack}`);
+}
+
+/** What a file of a command exports. It may return an exit code. */
+type Run = (
+  stack: string,
+  options: Readonly<Record<string, unknown>>,
+  ...args: readonly unknown[]
+) => unknown;
+
+export const program = new Command("./cloud")
+  .description("Deploy a highly available OpenStack cloud, and look after it.")
+  .usage("COMMAND [-s STACK]")
+  .helpCommand(false)
+  .enablePositionalOptions()
+  .exitOverride()
+  .configureHelp({
+    helpWidth: 110,
+    subcommandTerm: (command) => new Help().subcommandTerm(command).replace(" [options]", ""),
+  })
+  .addHelpText(
+    "after",
+    "\n./cloud COMMAND --help describes a command. Exit code: 0 fine, 1 found a problem, 2 could not run.",
+  );
+
+/** A command whose file is the first word of its name. */
+function command(usage: string, summary: string, parent = program): Command {
+  const made = parent.command(usage).description(summary);
+  const file = parent === program ? made.name() : parent.name();
+  const verb = parent === program ? [] : [made.name()];
+  return made
+    .addOption(new Option("-s, --stack <name>", "the cloud").env("STACK").default("dev"))
+    .action(async () => {
+      const load = createRequire(__filename);
+      const { stack, ...options } = made.opts<{ stack: string }>();
+      const { enter } = load("./project/environment") as typeof environment;
+      if (!(await enter(stack, file))) return;
+      const { run } = load(`./commands/${file}`) as { readonly run: Run };
+      const args = [...verb, ...(made.processedArgs as unknown[])];
+      process.exitCode = Number((await run(stack, options, ...args)) ?? 0);
+    });
+}
+
+function wholeNumber(text: string): number {
+  if (!/^\d+$/.test(text)) throw new InvalidArgumentError("Give a whole number, such as 300.");
+  return Number(text);
+}
+
+function group(name: string, summary: string): Command {
+  return program.command(name).description(summary).helpCommand(false);
+}
+
+const YES = ["-y, --yes", "do not ask"] as const;
+const JSON_ = ["--json", "print JSON"] as const;
+const SKIP_POLICIES = ["--skip-policies", "do not check the plan against policy/"] as const;
+
+program.commandsGroup("Deploy:");
+command("up", "deploy the cloud, or apply what changed in its configuration")
+  .option(...YES)
+  .option(...SKIP_POLICIES)
+  .option("--skip-precheck", "do not check existing servers first")
+  .option("--skip-first-server", "do not test a new lab or host by booting two servers");
+command("preview", "show what up would change, without connecting to a host")
+  .option("--diff", "with every changed line")
+  .option(...SKIP_POLICIES)
+  .option("--report", "as Markdown for a pull request: what restarts, moves or is removed")
+  .option("--base <dir>", "report: compare with this checkout instead of the stack's state")
+  .option("--limit <bytes>", "report: at most this many bytes (default: 60000)", wholeNumber)
+  .option("--output <file>", "report: write it to this file");
+command(
+  "destroy",
+  "remove a lab or virtual machines with all data, or forget existing servers",
+).option(...YES);
+
+program.commandsGroup("Set up:");
+command("precheck", "check existing servers for what would stop a deployment")
+  .option("--public-key", "print the key that the servers have to accept")
+  .option(...JSON_);
+const config = group("config", "read and change the stack's options");
+command("get [option]", "print one option of the stack file, or all", config).option(...JSON_);
+command(
+  "set <option> [value]",
+  "set an option; the value can come from standard input",
+  config,
+).option("--secret", "encrypt it");
+const certificate = group("certificate", "certificates for the public address");
+for (const [usage, summary] of [
+  ["request", "print a request for a certificate authority (PKCS #10)"],
+  ["self-sign <file>", "write a self-signed certificate, for a lab"],
+] as const)
+  command(usage, summary, certificate).option(
+    "--name <name>",
+    "its name; may be repeated (default: tls.name, or the public VIP)",
+    (name: string, names: readonly string[] | undefined) => [...(names ?? []), name],
+  );
+command("bake", "build the images of a lab's hosts; up does it too");
+
+program.commandsGroup("Use:");
+command("launch <name>", "boot a server (VM), and print how to log in")
+  .option("--flavor <name>", "its size", "m1.small")
+  .option("--delete", "delete it instead");
+command("dashboard", "print the dashboard's address and login");
+command("credentials", "write the files that give access to the cloud, and list them");
+
+program.commandsGroup("Look:");
+command("status", "check every service on every host")
+  .option("--wait <seconds>", "wait until all are healthy", wholeNumber, 0)
+  .option(...JSON_);
+command("drift [name...]", "find what changed on the hosts and in the API since the last up")
+  .option("--repair", "run the drifted steps again, or only those named")
+  .option("--no-cloud", "leave out the API")
+  .option(...YES)
+  .option(...JSON_);
+command("explain <name>", "what a service, host, step or resource is, and what depends on it");
+command("logs <host> <service>", "print the log of a service that status lists").option(
+  "-f, --follow",
+  "follow the log",
+);
+command("ssh <host> [command...]", "log in to a host, or run a command there").passThroughOptions();
+
+program.commandsGroup("Operate:");
+const host = group("host", "drain, activate, reboot or replace a host");
+command("drain <name>", "move its servers away and stop its services at the next up", host);
+command("activate <name>", "put it back in service at the next up", host);
+command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
+command("replace <name>", "deploy it as a new machine at the next up", host);
+const lab = group("lab", "the hosts of a lab");
+command("power", "cut a host's power, or restore it. Fencing may restore it too", lab)
+  .addArgument(new Argument("<state>").choices(["on", "off"]))
+  .argument("<host>");
+command("resume", "start all hosts after this machine was restarted", lab);
+
+program.commandsGroup("Test:");
+command(
+  "verify [regex]",
+  "run OpenStack's own tests, Tempest, against the cloud: the smoke tests, or those that match",
+)
+  .option("--full", "all tests except those that Tempest marks as slow (takes hours)")
+  .option("--list", "only name the tests")
+  .option("--cleanup", "remove what an interrupted run left in the cloud");
+
+program.commandsGroup("Other programs:");
+command(
+  "run <command...>",
+  "run a command with Pulumi on PATH and its state and passphrase set",
+).passThroughOptions();
+program
+  .command("pulumi [arguments...]")
+  .description("run pulumi with the same state and passphrase")
+  .helpOption(false)
+  .allowUnknownOption()
+  .passThroughOptions()
+  .action(async (args: string[]) => {
+    await program.parseAsync(["run", "pulumi", ...args], { from: "user" });
+  });

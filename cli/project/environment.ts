@@ -1,0 +1,53 @@
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { execute } from "../../components/core/process";
+import { stackFile } from "./stack-file";
+import { ROOT } from "../../components/core/paths";
+
+/**
+ * Gives this process the toolchain, state backend and passphrase of tools/env, which installs what is missing.
+ * @param command Pulumi's own commands can create the stack's file, so `run` works without one.
+ * @returns false if the command has already run, in another process.
+ */
+export async function enter(stack: string, command: string): Promise<boolean> {
+  const there = fs.existsSync(path.join(ROOT, `Pulumi.${stack}.yaml`));
+  const config = command === "run" && !there ? {} : stackFile(stack);
+  const parts = config["openstack-ha:backend"] === "libvirt" ? ["libvirt"] : [];
+  const shell = 'set -e; environment=$(tools/env "$@"); eval "$environment"; exec env -0';
+  const { status, stdout } = spawnSync("bash", ["-c", shell, "environment", ...parts], {
+    cwd: ROOT,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  if (status !== 0) throw new Error("the toolchain could not be set up, see above");
+  // It also takes some away.
+  for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
+  for (const line of stdout.split("\0").filter(Boolean)) {
+    const [name, ...value] = line.split("=");
+    process.env[name!] = value.join("=");
+  }
+  process.env.STACK = process.env.PULUMI_STACK = stack;
+  const { authority, name } = (config["openstack-ha:tls"] ?? {}) as Record<string, string>;
+  const vips = (config["openstack-ha:vips"] ?? {}) as Record<string, string>;
+  askDirectly([...Object.values(vips), name]);
+  return authority === undefined || (await trusts(path.join(ROOT, authority)));
+}
+
+/** A company's proxy doesn't reach the cloud's APIs. One by SSH (socks5://) is there for them. */
+function askDirectly(names: readonly (string | undefined)[]): void {
+  const { env } = process;
+  const proxies = [env.HTTP_PROXY, env.http_proxy, env.HTTPS_PROXY, env.https_proxy];
+  if (proxies.every((proxy) => (proxy ?? "socks").startsWith("socks"))) return;
+  const all = [env.NO_PROXY ?? env.no_proxy, ...names].filter(Boolean).join(",");
+  env.NO_PROXY = env.no_proxy = all;
+}
+
+/** Node reads a certificate authority only when it starts: where it did not, the command runs in another process. */
+async function trusts(authority: string): Promise<boolean> {
+  if (process.env.NODE_EXTRA_CA_CERTS === authority) return true;
+  process.env.NODE_EXTRA_CA_CERTS = authority;
+  const args = [...process.execArgv, ...process.argv.slice(1)];
+  process.exitCode = await execute(process.execPath, args);
+  return false;
+}

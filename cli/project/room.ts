@@ -1,0 +1,132 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { parse, stringify } from "yaml";
+import { linkProject, ownEnvironment, runPulumi } from "./pulumi";
+import { failure, type Inputs, parsePlan } from "../../plan/plan";
+import type { Outcome } from "../../components/core/process";
+import { PROJECT } from "./stack";
+import type { Planned } from "../../plan/report/compare";
+
+/** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
+const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
+
+interface SavedPlan {
+  readonly resourcePlans: Readonly<
+    Record<string, { readonly goal: { readonly inputDiff?: { readonly adds?: Inputs } } }>
+  >;
+}
+
+/**
+ * A throwaway project, state and passphrase, and the stack's file without its encrypted values: a preview here neither needs nor
+ * changes the stack's own.
+ */
+export class Room {
+  readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-preview-"));
+  readonly work = path.join(this.folder, "work");
+  private readonly backend = path.join(this.folder, "backend");
+
+  private constructor(
+    root: string,
+    readonly stack: string,
+  ) {
+    fs.mkdirSync(this.backend);
+    linkProject(root, this.work);
+  }
+
+  /**
+   * @param root A folder with the program and its packages.
+   * @throws Error if it has no such stack, or there is no pulumi.
+   */
+  static async open(root: string, stack: string): Promise<Room> {
+    const file = path.join(root, `Pulumi.${stack}.yaml`);
+    if (!fs.existsSync(file)) {
+      throw new Error(`${file}: there is no such file. Fix: name another stack`);
+    }
+    // Links lead to it from elsewhere.
+    const room = new Room(path.resolve(root), stack);
+    try {
+      await room.pulumi("stack", "init", stack, "--no-select");
+      room.salt =
+        /^encryptionsalt: (.*)$/m.exec(fs.readFileSync(room.stackFile, "utf8"))?.[1] ?? "";
+      await room.configure(withoutSecrets(fs.readFileSync(file, "utf8")));
+      return room;
+    } catch (error) {
+      room.close();
+      throw error;
+    }
+  }
+
+  private salt = "";
+
+  private get stackFile(): string {
+    return path.join(this.work, `Pulumi.${this.stack}.yaml`);
+  }
+
+  /** @param text A stack file without secrets. */
+  async configure(text: string): Promise<void> {
+    fs.writeFileSync(this.stackFile, `${text}encryptionsalt: ${this.salt}\n`);
+    // It is no secret, so it may be an argument.
+    await this.pulumi("config", "set", "--stack", this.stack, "--secret", `${PROJECT}:seed`, SEED);
+  }
+
+  /** @throws Error with what the engine said, if the program refuses. */
+  async preview(): Promise<Planned> {
+    const file = path.join(this.folder, "plan.json");
+    const { stdout } = await this.pulumi(
+      ...["preview", "--stack", this.stack, "--json", "--show-sames"],
+      ...["--save-plan", file, "--show-secrets"],
+    );
+    const { resourcePlans } = JSON.parse(fs.readFileSync(file, "utf8")) as SavedPlan;
+    return {
+      plan: parsePlan(stdout),
+      inputs: new Map(
+        Object.entries(resourcePlans).map(([urn, { goal }]) => [urn, goal.inputDiff?.adds ?? {}]),
+      ),
+    };
+  }
+
+  private async pulumi(...args: readonly string[]): Promise<Outcome> {
+    const environment = ownEnvironment({
+      backend: this.backend,
+      // The lab is not looked at; if it were, it would not be a person's own.
+      labState: path.join(this.folder, "lab"),
+      passphrase: "of a preview alone",
+    });
+    const outcome = await runPulumi(this.work, environment, [], args);
+    if (outcome.status !== 0) throw new Error(failure(outcome));
+    return outcome;
+  }
+
+  close(): void {
+    fs.rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+/** What a checkout's program makes of a stack's file. */
+export async function planned(root: string, stack: string): Promise<Planned> {
+  const room = await Room.open(root, stack);
+  try {
+    return await room.preview();
+  } finally {
+    room.close();
+  }
+}
+
+/** A stack file without what only its passphrase can read. */
+export function withoutSecrets(text: string): string {
+  const { config = {} } = parse(text) as { config?: Record<string, unknown> };
+  return stringify({ config: withoutEncrypted(config) ?? {} });
+}
+
+function withoutEncrypted(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutEncrypted).filter((each) => each !== undefined);
+  if (typeof value !== "object" || value === null) return value;
+  if ("secure" in value) return undefined;
+  const all = Object.entries(value);
+  const left = all
+    .map(([key, each]) => [key, withoutEncrypted(each)] as const)
+    .filter(([, each]) => each !== undefined);
+  // A map of nothing but passwords is one: what is left of it would be taken for a map in clear.
+  return left.length === 0 && all.length > 0 ? undefined : Object.fromEntries(left);
+}

@@ -1,9 +1,0 @@
-import { execute } from "../tools/process";
-
-export function run(
-  _: string,
-  __: unknown,
-  [program, ...args]: readonly [string, ...string[]],
-): Promise<number> {
-  return execute(program, args);
-}

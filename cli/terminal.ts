@@ -1,0 +1,36 @@
+import * as readline from "node:readline/promises";
+import type { Cloud, HostConfig } from "../components/config";
+import { plural } from "../components/core/text";
+
+/** What several commands share. */
+
+const BACKENDS = { inventory: "bare metal", lab: "lab", libvirt: "libvirt" } as const;
+
+/** Names the cloud before anything is done to it; not on standard output, which programs may read. */
+export function announce({
+  backend,
+  hosts,
+  stack,
+}: Pick<Cloud, "backend" | "stack"> & { readonly hosts: readonly unknown[] }): void {
+  console.error(`${stack} (${BACKENDS[backend]}, ${plural(hosts.length, "host")})`);
+}
+
+/** @throws Error that lists the hosts. */
+export function knownHost(cloud: Cloud, name: string): HostConfig {
+  const host = cloud.hosts.find((each) => each.name === name);
+  if (host) return host;
+  const names = cloud.hosts.map((each) => each.name).join(", ");
+  throw new Error(`${cloud.stack} has no host ${name}. Fix: choose from ${names}`);
+}
+
+/** @throws Error where nobody can answer. */
+export async function ask(question: string, wanted: RegExp): Promise<boolean> {
+  if (!process.stdin.isTTY)
+    throw new Error(
+      `${question}\nNothing was changed: there is no terminal to answer on. Fix: add --yes`,
+    );
+  const terminal = readline.createInterface({ input: process.stdin, output: process.stderr });
+  const answer = await terminal.question(`${question} `);
+  terminal.close();
+  return wanted.test(answer.trim());
+}

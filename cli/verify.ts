@@ -1,1 +1,0 @@
-export { verify as run } from "../tools/verify";

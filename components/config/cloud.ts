@@ -1,0 +1,143 @@
+import type * as pulumi from "@pulumi/pulumi";
+import type { networkNames, roles, secretOptions, Settings } from "./schema";
+
+/** What the rest of the program knows about a stack's configuration. */
+
+export type Role = (typeof roles)[number];
+export type NetworkName = (typeof networkNames)[number];
+
+export interface Network {
+  /** The network, such as `10.77.0.0/24`. */
+  readonly cidr: string;
+  readonly prefix: number;
+  /** Bytes. */
+  readonly mtu: number;
+  readonly vlan?: number;
+  readonly gateway?: string;
+}
+
+/** A host's BMC, which fencing speaks to. */
+export interface Bmc {
+  readonly protocol: "ipmi" | "redfish";
+  readonly address: string;
+  /** UDP for IPMI, TCP for Redfish. */
+  readonly port: number;
+  readonly user: string;
+  /** Cipher suite of IPMI. */
+  readonly cipher: number;
+  /** Its password is the secret `bmc-HOST`, not the one that all have. */
+  readonly ownPassword: boolean;
+}
+
+/** How a host's SSH server is reached. */
+export interface SshAccess {
+  readonly address: string;
+  /** TCP port. */
+  readonly port: number;
+  /** Any other than root uses `sudo`. */
+  readonly user: string;
+  /** As in known_hosts, without the name. Undefined where the host is given a key of the stack's own. */
+  readonly hostKey?: string;
+}
+
+/** An interface that the host's own network configuration makes. */
+export interface NicConfig {
+  readonly name: string;
+  readonly mac?: string;
+  /** Ports of the bond that it is, or is a VLAN of. */
+  readonly bond?: readonly string[];
+}
+
+/** `provider` is a port on the external network without an address. */
+export type PortName = NetworkName | "provider";
+
+export interface HostConfig {
+  readonly name: string;
+  /** Unique; also Corosync's node id. */
+  readonly id: number;
+  /** In the order of `roles`. */
+  readonly roles: readonly Role[];
+  /** What the host shares its fate with; the host's own name where none was given. */
+  readonly failureDomain: string;
+  /** A drained host runs no instances and gets none. An absent one is left out until it is back. */
+  readonly state: Settings["hosts"][number]["state"];
+  /** Starts at 1; raised by one for each reinstallation. */
+  readonly rebuild: number;
+  readonly addresses: Readonly<Record<NetworkName, string>>;
+  readonly ssh: SshAccess;
+  /** Each controller has one, except a virtual machine. */
+  readonly bmc?: Bmc;
+  /** Those that are named; a backend that makes hosts names its own. */
+  readonly ports: Readonly<Partial<Record<PortName, NicConfig>>>;
+  /** Whole disks for the store. None: a file, or what the backend makes. */
+  readonly disks: readonly string[];
+}
+
+/** A machine that carries hosts as virtual machines. */
+export interface Hypervisor extends DeepReadonly<
+  Omit<Settings["libvirt"]["hypervisors"][number], "fence">
+> {
+  /** How its SSH server is reached from the hosts. */
+  readonly fence: SshAccess;
+}
+
+/** How the public VIP is offered by TLS. Certificates are texts in PEM. */
+export interface TlsOptions {
+  readonly certificate: string;
+  /** Undefined where clients know who signed it. */
+  readonly authority?: string;
+  /** What clients call the public VIP: a name, or its address. */
+  readonly name: string;
+}
+
+/** Options that are as they were given, or have the schema's default. */
+type PlainOptions = Omit<
+  Settings,
+  (typeof secretOptions)[number] | "networks" | "tls" | "hosts" | "inventory" | "libvirt"
+>;
+
+/** Everything that decides the plan: known before anything runs, without a secret, sorted, frozen. */
+export interface Cloud extends DeepReadonly<PlainOptions> {
+  readonly project: string;
+  readonly stack: string;
+  readonly networks: Readonly<Record<NetworkName, Network>>;
+  /** Undefined: in clear. */
+  readonly tls?: TlsOptions;
+  /** By id. */
+  readonly hosts: readonly HostConfig[];
+  readonly lab: DeepReadonly<Settings["lab"]> & {
+    /** The machine's own address on each network. */
+    readonly machineAddresses: Readonly<Record<NetworkName, string>>;
+  };
+  readonly inventory: {
+    /** A host that all others are reached through. */
+    readonly bastion?: SshAccess;
+    readonly confinesGuests: boolean;
+  };
+  readonly libvirt: DeepReadonly<Omit<Settings["libvirt"], "hypervisors">> & {
+    readonly hypervisors: readonly Hypervisor[];
+  };
+  readonly ceph: DeepReadonly<Complete<Settings["ceph"]>>;
+  readonly nova: DeepReadonly<Complete<Settings["nova"]>>;
+  readonly content: DeepReadonly<Complete<Settings["content"]>>;
+}
+
+/** What components/secrets/index.ts works from. Both are secret and are never part of `Cloud`. */
+export interface SecretInputs {
+  /** Undefined where none is set: allowed in a preview only. */
+  readonly seed: pulumi.Output<string> | undefined;
+  /** Passwords and keys set by hand, by name. */
+  readonly overrides: Readonly<Record<string, pulumi.Output<string>>>;
+}
+
+/** What was left out has been filled in. */
+type Complete<T> = { [K in keyof T]-?: Exclude<T[K], undefined> };
+
+type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
+
+/** Names that a configuration is read under. */
+export interface Names {
+  /** Also the namespace of the keys. */
+  readonly project: string;
+  readonly stack: string;
+}

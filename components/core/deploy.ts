@@ -1,0 +1,252 @@
+import * as pulumi from "@pulumi/pulumi";
+import { type Cloud, presentHosts } from "../config";
+import { remember } from "../config/once";
+import type { Secrets } from "../secrets";
+import { type Files, secretsIn, type Stage, type StepContent } from "./document";
+import type { Host } from "../hosts/host";
+import { Member } from "../hosts/members";
+import { installRunner, secretsDocument, storeSecrets } from "../hosts/runner";
+import { Content } from "../openstack/content";
+import { Registration } from "../openstack/registration";
+import { operatorOptions, osloValidator, refuseUnusedOptions } from "./options";
+import { digest, ini, merged } from "./render";
+import {
+  installContent,
+  isApi,
+  type Service,
+  type ServiceFiles,
+  type StagePlan,
+  type StepName,
+  type Target,
+} from "./service";
+import {
+  hostsRunning,
+  hasCompute,
+  type ServiceName,
+  service,
+  servicesIn,
+  servicesOf,
+} from "../services";
+import { Step } from "./step";
+
+export interface Context {
+  readonly cloud: Cloud;
+  readonly secrets: Secrets;
+  readonly hosts: readonly Host[];
+}
+
+/**
+ * The services on their hosts: one step for each stage and host, named `SERVICE-STAGE-HOST`. A step is created when something first asks
+ * for it, after all that it waits for. So the order follows from the services' definitions alone.
+ */
+export class Deployment {
+  private readonly components = new Map<string, Component>();
+  private readonly steps = new Map<StepName, ReadonlyMap<string, Step>>();
+  private readonly unfinished = new Set<StepName>();
+  private readonly runners = new Map<string, pulumi.Resource>();
+  private readonly prepared = new Map<string, readonly pulumi.Resource[]>();
+  private readonly secretsOfRoles = new Map<string, pulumi.Output<string>>();
+  private registered: Registration | undefined;
+
+  constructor(private readonly context: Context) {}
+
+  /** All steps of all services, and what the cloud's API makes. */
+  all(): void {
+    const { cloud, hosts } = this.context;
+    if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(this.context));
+    const whole = hasCompute(cloud);
+    for (const each of servicesIn(cloud)) {
+      for (const stage of stagesOf(each)) this.on(stepName(each, stage));
+    }
+    this.registration();
+    if (whole && cloud.content.enabled) {
+      new Content(
+        this.context,
+        (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
+          this.onAll(`${name}.start`),
+        ),
+      );
+    }
+    for (const host of hosts) {
+      const isAbsent = host.state === "absent";
+      const drained = whole && host.state === "drained" ? this.on("nova-compute.start") : undefined;
+      new Member(host, isAbsent ? [] : this.ready(host), drained?.get(host.name));
+    }
+  }
+
+  /** A stage's step on each host, by the host's name. */
+  on(name: StepName): ReadonlyMap<string, Step> {
+    return remember(this.steps, name, () => {
+      if (this.unfinished.has(name)) {
+        const chain = [...this.unfinished, name].join(", ");
+        throw new Error(`these steps wait for each other: ${chain}`);
+      }
+      this.unfinished.add(name);
+      const [of, stage] = name.split(".") as [ServiceName, Stage];
+      const made = this.create(service(of), stage);
+      this.unfinished.delete(name);
+      return made;
+    });
+  }
+
+  private onAll(name: StepName): readonly Step[] {
+    return [...this.on(name).values()];
+  }
+
+  private create(entry: Service, stage: Stage): ReadonlyMap<string, Step> {
+    const plan = planOf(entry, stage);
+    // An absent host counts as a member, and gets no steps.
+    const hosts = presentHosts(hostsRunning(this.context, entry));
+    const stages = stagesOf(entry);
+    const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
+    const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
+    const steps = new Map<string, Step>();
+    const create = (host: Host, others: readonly Step[]): void => {
+      const reads = [
+        ...(stage === "start" ? [stepName(entry, "configure")] : []),
+        ...(plan.reads ?? []),
+      ].flatMap((name) => this.on(name).get(host.name)?.document ?? []);
+      const step = new Step(
+        `${entry.name}-${stage}-${host.name}`,
+        {
+          ...contentOf(this.context, entry, stage, host),
+          host,
+          service: entry.name,
+          stage,
+          secretsFrom: this.context.secrets,
+          ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
+        },
+        {
+          parent: this.component(entry),
+          dependsOn: [
+            ...(entry.name === "base" ? [...host.up, this.runner(host)] : this.ready(host)),
+            ...here.flatMap((name) => this.on(name).get(host.name) ?? []),
+            ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
+            ...(stage === "start" ? this.needs(entry, host) : []),
+            ...others,
+          ],
+        },
+      );
+      steps.set(host.name, step);
+    };
+    const { last = () => false } = plan;
+    for (const host of hosts) if (!last(host)) create(host, []);
+    const others = [...steps.values()];
+    for (const host of hosts) if (last(host)) create(host, others);
+    return steps;
+  }
+
+  /** What has to work before a service starts on a host. */
+  private needs(entry: Service, host: Host): readonly pulumi.Resource[] {
+    const own = isApi(entry) && entry.name !== "keystone" ? [entry.name as ServiceName] : [];
+    return [...(entry.needs ?? []), ...own].flatMap((name) => {
+      const needed = service(name);
+      if (isApi(entry) && isApi(needed)) return this.registration().of(name);
+      const works: StepName = `${name}.${needed.stages.start ? "start" : "verify"}`;
+      return needed.mode === "per host" ? (this.on(works).get(host.name) ?? []) : this.onAll(works);
+    });
+  }
+
+  /** Accounts and endpoints in Keystone, which needs all controllers' Keystone behind the VIP. */
+  private registration(): Registration {
+    this.registered ??= new Registration(
+      this.context,
+      [...this.onAll("keystone.start"), ...this.onAll("haproxy.start")],
+      this.onAll("keystone.verify")[0]!.answers,
+    );
+    return this.registered;
+  }
+
+  private component({ layer, name }: Service): Component {
+    const type = `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`;
+    return remember(this.components, name, () => new Component(type, name));
+  }
+
+  /** What every service needs on its host: the secrets, and what `base` configures. */
+  private ready(host: Host): readonly pulumi.Resource[] {
+    return remember(this.prepared, host.name, () => {
+      const options = { parent: this.component(service("base")), dependsOn: [this.runner(host)] };
+      return [
+        ...host.up,
+        storeSecrets(host, this.secretsOf(host), options),
+        this.on("base.configure").get(host.name)!,
+      ];
+    });
+  }
+
+  private runner(host: Host): pulumi.Resource {
+    const parent = this.component(service("base"));
+    return remember(this.runners, host.name, () => installRunner(host, parent));
+  }
+
+  /** Made once for all hosts of the same roles: it holds a key of each compute host, and there may be hundreds. */
+  private secretsOf(host: Host): pulumi.Output<string> {
+    return remember(this.secretsOfRoles, host.roles.join(" "), () =>
+      secretsDocument(this.context.secrets, secretNames(this.context, host)),
+    );
+  }
+}
+
+/** What a service's steps are shown under. */
+class Component extends pulumi.ComponentResource {
+  constructor(type: string, name: string) {
+    super(type, name);
+    this.registerOutputs({});
+  }
+}
+
+/** The secrets that the steps of a host name, be it drained or not. */
+function secretNames(context: Context, host: Host): readonly string[] {
+  const active: Host = { ...host, state: "active" };
+  const names = servicesOf(context.cloud, active).flatMap((entry) =>
+    stagesOf(entry).flatMap((stage) => {
+      const { files = {}, secrets = [] } = contentOf(context, entry, stage, active);
+      return [...secretsIn(files), ...secrets];
+    }),
+  );
+  return [...new Set(names)].sort();
+}
+
+export function contentOf(context: Context, entry: Service, stage: Stage, host: Host): StepContent {
+  const { files, ...content } = planOf(entry, stage).content(target(context, entry, host));
+  return files ? { ...content, files: rendered(files, context.cloud, host) } : content;
+}
+
+function target({ cloud, hosts }: Context, entry: Service, host: Host): Target {
+  return { cloud, host, hosts, peers: hostsRunning({ hosts }, entry), services: servicesIn(cloud) };
+}
+
+function iniFiles(context: Context): [Host, string][] {
+  return context.hosts.flatMap((host) =>
+    // Its files are the same while it is drained.
+    servicesOf(context.cloud, { ...host, state: "active" }).flatMap((entry) =>
+      Object.values(entry.stages)
+        .flatMap(({ content }) => Object.entries(content(target(context, entry, host)).files ?? {}))
+        .filter(([, { content }]) => typeof content === "object")
+        .map(([file]): [Host, string] => [host, file]),
+    ),
+  );
+}
+
+function rendered(files: ServiceFiles, cloud: Cloud, host: Host): Files {
+  return Object.fromEntries(
+    Object.entries(files).map(([path, { content, options, ...file }]) => {
+      if (typeof content === "string") return [path, { ...file, content }];
+      const own = operatorOptions(cloud, host, path);
+      const checked = own.length > 0 && options ? { validate: osloValidator(options) } : {};
+      return [path, { ...file, ...checked, content: ini(merged([content, ...own])) }];
+    }),
+  );
+}
+
+function planOf(entry: Service, stage: Stage): StagePlan {
+  return entry.stages[stage] ?? { content: (target) => installContent(entry, target) };
+}
+
+export function stagesOf({ stages }: Service): readonly Stage[] {
+  return ["install", ...(Object.keys(stages) as Stage[])];
+}
+
+function stepName({ name }: Service, stage: Stage): StepName {
+  return `${name as ServiceName}.${stage}`;
+}

@@ -1,0 +1,204 @@
+import type { ServiceName } from "../services";
+import type { Cloud, Role } from "../config";
+import type { Check, FileSpec, Stage, StepContent } from "./document";
+import type { Host } from "../hosts/host";
+import type { IniSections } from "./render";
+
+/** How HAProxy offers a service behind the virtual IPs. */
+export interface Frontend {
+  readonly name: string;
+  readonly port: number;
+  /** The unit that answers. The watchdog restarts it if it hangs. */
+  readonly unit?: string | undefined;
+  readonly vips: readonly ("internal" | "public")[];
+  readonly mode: "http" | "tcp";
+  /** HTTP path that answers 200 when the server can do its work. */
+  readonly check: string;
+  /** Port of the check, if it isn't the service's own. */
+  readonly checkPort?: number;
+  /** One server takes all connections, the others are backups: for what must have one writer. */
+  readonly singleWriter?: boolean;
+  /** Checked every 10 s instead of every 2 s: an answer costs a process, or a page drawn for people. */
+  readonly costlyCheck?: boolean;
+  /** The check's Host header, if the server answers to no other name. */
+  readonly checkHost?: "vip";
+  /** Port of the public VIP with TLS, if it isn't the same one. Plain HTTP is redirected there. */
+  readonly tlsPort?: number;
+  /** Requests that last: image data, consoles. */
+  readonly patient?: boolean;
+  /**
+   * For a server that works for clients without an account: so many requests at once. The others wait in HAProxy, those from outside
+   * last. Requests that don't fit HAProxy's buffer (15 kB) are refused.
+   */
+  readonly slots?: (cloud: Cloud) => number;
+  /** What Keystone's catalogue says of it. */
+  readonly endpoint?: Endpoint;
+}
+
+/** An entry of Keystone's catalogue. */
+interface Endpoint {
+  /** The type that clients look for. */
+  readonly type: string;
+  readonly description: string;
+  /** Appended to the VIP's address. */
+  readonly path?: string;
+}
+
+export interface Port {
+  readonly port: number;
+  readonly protocol: "tcp" | "udp";
+  readonly purpose: string;
+  /** False if no daemon of the host listens there. */
+  readonly listens?: false;
+}
+
+export const tcp = (port: number, purpose: string): Port => ({ port, protocol: "tcp", purpose });
+export const udp = (port: number, purpose: string): Port => ({ port, protocol: "udp", purpose });
+
+/** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/architecture.md show it. */
+export interface Impact {
+  /** The step that does it. Default start. */
+  readonly stage?: "configure" | "bootstrap";
+  /** Paths of the files, whichever service writes them; a last `*` stands for any rest. */
+  readonly files: readonly string[];
+  /** Beginning of lines whose change restarts nothing. */
+  readonly exceptLines?: string;
+  readonly how: "reloads" | "restarts";
+  /** Units, in the words of an operator. */
+  readonly what: string;
+  /** One host at a time, the next one when the one before is healthy; otherwise all at once. */
+  readonly turns: boolean;
+  readonly notice: string;
+  /** Whether an API request, or the work it started, can fail meanwhile, so that its client has to repeat it. */
+  readonly apiCallsMayFail: boolean;
+  /** Whether running servers (VMs) lose packets, or wait for their volumes. */
+  readonly serversPause?: true;
+}
+
+/** A daemon that is restarted if it hangs (components/hosts/watchdog). */
+export interface Watched {
+  /** So long without an answer, or without CPU time. */
+  readonly seconds: number;
+  readonly url?: string;
+  /** Checks a daemon without a URL. It only has to end in time: its exit code doesn't count. */
+  readonly command?: readonly string[];
+  /** Makes an idle daemon use CPU time. Unlike with `command`, a busy one never has to answer. */
+  readonly wake?: readonly string[];
+  /** Without what this command asks, the daemon is of no use, and other hosts should do its work. */
+  readonly needs?: readonly string[];
+  /** The daemon is killed at once if this command succeeds. */
+  readonly kill_if?: readonly string[];
+  /** The same daemon on other hosts. If none of them answers either, it isn't restarted. */
+  readonly peers?: readonly string[];
+  /** Where its process id is, if it has no unit, or one with other processes. */
+  readonly pid_file?: string;
+}
+
+/** A host as a service's steps are made for it. */
+export interface Target {
+  readonly cloud: Cloud;
+  readonly host: Host;
+  /** All hosts that run the service. */
+  readonly peers: readonly Host[];
+  /** All hosts of the cloud. */
+  readonly hosts: readonly Host[];
+  /** All services of the cloud. */
+  readonly services: readonly Service[];
+}
+
+/** A file whose content may be the sections of an INI file: the operator's options (`config`) are merged into those. */
+export type ServiceFile = Omit<FileSpec, "content"> & {
+  readonly content: string | IniSections;
+  /** Where oslo.config finds the options that the file may have. */
+  readonly options?: OsloOptions | undefined;
+};
+
+export interface OsloOptions {
+  readonly namespaces: readonly string[];
+  /** Sections with options that the service doesn't list, because a plugin reads them. Often that is an `accountSection`. */
+  readonly unlisted?: readonly string[];
+}
+export type ServiceFiles = Readonly<Record<string, ServiceFile>>;
+
+export type StepName = `${ServiceName}.${Stage}`;
+
+/** One stage of a service: a step on each of its hosts. */
+export interface StagePlan {
+  readonly content: (
+    target: Target,
+  ) => Omit<StepContent, "files"> & { readonly files?: ServiceFiles };
+  /** Steps that it waits for on the same host, besides the stage before it. */
+  readonly after?: readonly StepName[];
+  /** Steps that it waits for on all hosts. */
+  readonly afterAll?: readonly StepName[];
+  /** Other services' steps that write files it reads: it runs again when they change. */
+  readonly reads?: readonly StepName[];
+  /** Hosts whose step waits for this step on the others. */
+  readonly last?: (host: Host) => boolean;
+}
+
+/**
+ * One service: what is special about it. Its steps and their order, HAProxy's frontends, Keystone's catalogue, the secrets on its hosts,
+ * firewall, images, health table, reports, policies and the tables in docs/ follow from this.
+ */
+export interface Service {
+  readonly name: string;
+  readonly layer: "hosts" | "ha" | "shared" | "openstack";
+  /** It runs on hosts with any of these roles. */
+  readonly roles: readonly Role[];
+  /** A drained host doesn't run it. */
+  readonly stoppedByDrain?: boolean;
+  /** Only in a cloud with compute hosts. Controllers alone are an identity service, and a valid cloud. */
+  readonly needsCompute?: boolean;
+  readonly mode: "active/active" | "per host";
+  /** What starts, watches and restarts it, if it runs. */
+  readonly manager?: "systemd" | "Pacemaker";
+  /** Why this mode and this manager. */
+  readonly why: string;
+  /** What the cluster does when it, or its host, dies. */
+  readonly whenItDies: string;
+  /** What its check looks at. */
+  readonly health: string;
+  readonly packages: readonly string[];
+  /** Units that Debian enables when it installs the packages; here they start once they are configured. */
+  readonly units?: readonly string[];
+  /** Units that are never enabled: Pacemaker starts them, or nothing does. */
+  readonly disabled?: readonly string[];
+  /** Units that nothing may start, not even as another unit's dependency. */
+  readonly masked?: readonly string[];
+  readonly ports: readonly Port[];
+  readonly frontends?: readonly Frontend[];
+  /** What adds its pages to the dashboard: a package, and one of its files in Horizon's folder `enabled`. */
+  readonly panels?: { readonly package: string; readonly file: string } | undefined;
+  /** Daemons that the watchdog looks after, besides `units`, by name. */
+  readonly watched?: Readonly<Record<string, Watched>>;
+  /** Its changes that interrupt something. */
+  readonly impacts: readonly Impact[];
+  readonly check: Check;
+  /**
+   * Services that must work before it starts: on its own host if each host has its own, otherwise on all. APIs call each other only
+   * when they serve requests, so an API waits only until those listed here are in Keystone's catalogue.
+   */
+  readonly needs?: readonly ServiceName[];
+  /** Packages that depend on the cloud's other services. */
+  readonly extraPackages?: (target: Pick<Target, "services">) => readonly string[];
+  /** Its stages after `install`, in the order in which they run. */
+  readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
+}
+
+/** Content of an install step; the lab bakes its images with the same. */
+export function installContent(
+  { disabled = [], extraPackages, masked = [], packages, units = [] }: Service,
+  target: Pick<Target, "services">,
+): StepContent {
+  const all = [...packages, ...(extraPackages?.(target) ?? [])];
+  return {
+    params: { disabled, masked, packages: [...new Set(all)], units },
+    script: "lib/install-packages.sh",
+  };
+}
+
+/** Whether clients find it in Keystone's catalogue. */
+export function isApi({ frontends = [] }: Service): boolean {
+  return frontends.some(({ endpoint }) => endpoint);
+}

@@ -1,0 +1,74 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { hasCompute } from "../services";
+import type { Cloud } from "../config";
+import { SMALLEST, withGuests } from "../access/guests";
+import { OpenStack } from "../access/openstack";
+import { program } from "../../tools/program";
+import { stackCloud, stackOutputs } from "../../cli/project/stack";
+import { cloudFolder } from "../core/paths";
+
+/**
+ * Boot two servers, reach them by ping and ssh at their floating addresses, write to a volume in the first, read it in the
+ * second, and remove everything: a cloud works when a server does.
+ */
+export async function firstServers(cloud: Cloud): Promise<void> {
+  const { stack } = cloud;
+  const { enabled, flavors, testImage } = cloud.content;
+  if (!(
+    hasCompute(cloud) &&
+    enabled &&
+    testImage &&
+    flavors.some(({ name }) => name === SMALLEST)
+  )) {
+    console.log(
+      `no servers: the cloud has no compute hosts, no test image, or no flavor ${SMALLEST}`,
+    );
+    return;
+  }
+  const api = await OpenStack.admin(stackOutputs(stack));
+  const started = Date.now();
+  const say = (text: string): void => {
+    console.log(`${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${text}`);
+  };
+  await withGuests(api, "openstack-ha-first", async (guests) => {
+    say("network, router, security group and key are there");
+    const [one, two] = await Promise.all([guests.boot("one"), guests.boot("two")]);
+    say(`two servers run, at ${one.floating} and ${two.floating}`);
+    const [volume, answers] = await Promise.all([
+      guests.volume("volume"),
+      Promise.allSettled([one, two].map((each) => guests.reached(each))),
+    ]);
+    const failed = answers.flatMap((answer) =>
+      answer.status === "rejected" ? [(answer.reason as Error).message] : [],
+    );
+    if (failed.length) {
+      const file = path.join(cloudFolder(stack), "first-server.txt");
+      fs.writeFileSync(file, await guests.evidence().catch(String), { mode: 0o600 });
+      throw new Error(
+        `${failed.join("; ")} (${failed.length} of 2). Fix: see ${file}, then run ./cloud launch test`,
+      );
+    }
+    say("both answer ping and ssh from outside");
+    const text = `written by ${one.name} at ${new Date(started).toISOString()}`;
+    const disk = await guests.attach(one, volume);
+    await guests.ssh(
+      one.floating,
+      `sudo mkfs.ext4 -q ${disk} && sudo mkdir -p /mnt && sudo mount ${disk} /mnt && echo '${text}' | sudo tee /mnt/note >/dev/null && sudo umount /mnt`,
+    );
+    say(`${one.name} has written to a volume`);
+    await guests.detach(one, volume);
+    const other = await guests.attach(two, volume);
+    const found = await guests.ssh(
+      two.floating,
+      `sudo mkdir -p /mnt && sudo mount ${other} /mnt && cat /mnt/note && sudo umount /mnt`,
+    );
+    if (found.trim() !== text)
+      throw new Error(`expected "${text}" on the volume, got "${found.trim()}"`);
+    await guests.detach(two, volume);
+    say(`${two.name} has read it`);
+  });
+  say("the test servers and their network are removed");
+}
+
+if (require.main === module) program(() => firstServers(stackCloud(process.env.STACK ?? "dev")));

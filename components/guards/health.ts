@@ -1,0 +1,169 @@
+import { setTimeout } from "node:timers/promises";
+import type { Service } from "../core/service";
+import { servicesOf } from "../services";
+import { stepDocument } from "../core/step";
+import { type Cloud, type HostConfig, presentHosts } from "../config";
+import { Secrets } from "../secrets";
+import { checkOnHost } from "../access/ssh";
+import { table as textTable } from "../core/text";
+
+/**
+ * The health of every service on every host, asked all at once and changing nothing: by the checks that the last step of each
+ * service ends with (verify.sh of each service).
+ */
+
+/** Seconds that a host has for all of its checks. */
+const TIMEOUT = 60;
+const REPEAT_SECONDS = 2;
+
+export interface Health {
+  readonly service: string;
+  readonly host: string;
+  readonly ok: boolean;
+  /** What is wrong, or details of a healthy service. */
+  readonly detail: string;
+}
+
+/**
+ * Ask until all are healthy, at most so many seconds. In between, only failed checks are repeated: all would keep a lab busy. The result
+ * is always from one round of all checks.
+ * @param print Gets a line whenever other checks fail than before.
+ */
+export async function healthWithin(
+  cloud: Cloud,
+  seconds: number,
+  print?: (line: string) => void,
+): Promise<Health[]> {
+  const start = Date.now();
+  const hasTime = (): boolean => Date.now() < start + 1000 * seconds;
+  let printed = "";
+  for (;;) {
+    const health = await cloudHealth(cloud);
+    let failed = health.filter(({ ok }) => !ok);
+    if (failed.length === 0 || !hasTime()) return health;
+    while (failed.length > 0 && hasTime()) {
+      const awaited = byHost(failed);
+      if (awaited !== printed)
+        print?.(`  ${Math.round((Date.now() - start) / 1000)} s: waiting for ${awaited}`);
+      printed = awaited;
+      await setTimeout(REPEAT_SECONDS * 1000);
+      const again = await cloudHealth(cloud, ({ host, service }) =>
+        failed.some((each) => each.host === host && each.service === service),
+      );
+      failed = again.filter(({ ok }) => !ok);
+    }
+  }
+}
+
+/** `ctl1 (ceph), ctl2 (19 checks)` */
+function byHost(checks: readonly Health[]): string {
+  return [...new Set(checks.map(({ host }) => host))]
+    .map((name) => {
+      const services = checks.filter(({ host }) => host === name).map(({ service }) => service);
+      return `${name} (${services.length > 4 ? `${services.length} checks` : services.join(", ")})`;
+    })
+    .join(", ");
+}
+
+/** Every service of every host that is not absent, or those that are wanted. */
+export async function cloudHealth(
+  cloud: Cloud,
+  isWanted: (check: Pick<Health, "host" | "service">) => boolean = () => true,
+): Promise<Health[]> {
+  const asked = presentHosts(cloud.hosts).map(async (host) => {
+    const entries = servicesOf(cloud, host).filter(({ name }) =>
+      isWanted({ host: host.name, service: name }),
+    );
+    return entries.length > 0 ? hostHealth(cloud, host, entries) : [];
+  });
+  return (await Promise.all(asked)).flat();
+}
+
+async function hostHealth(
+  cloud: Cloud,
+  host: HostConfig,
+  entries: readonly Service[],
+): Promise<Health[]> {
+  // Names and versions of secrets are in the documents, never a value: no seed is needed here.
+  const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
+  const documents = entries.map((entry): unknown => {
+    const document = stepDocument({
+      ...entry.check(cloud, host),
+      script: "lib/verify.sh",
+      service: entry.name,
+      stage: "verify",
+      host,
+      secretsFrom: secrets,
+      timeout: TIMEOUT,
+    });
+    return JSON.parse(document);
+  });
+  try {
+    const results = await checkOnHost(cloud.stack, host, documents, TIMEOUT + 10);
+    return results.map((result) => ({
+      service: result.service,
+      host: host.name,
+      ok: result.differences.length === 0,
+      detail: (result.differences.length
+        ? result.differences.map((d) => d.found)
+        : result.facts
+      ).join("; "),
+    }));
+  } catch (error) {
+    const detail = error instanceof Error ? error.message : String(error);
+    return entries.map((entry) => ({ service: entry.name, host: host.name, ok: false, detail }));
+  }
+}
+
+/** What is wrong, for an error message. */
+export function problems(health: readonly Health[]): string[] {
+  return health
+    .filter(({ ok }) => !ok)
+    .map(({ detail, host, service }) => `${host} ${service}: ${detail}`);
+}
+
+/** Services down, hosts across. Where the terminal is too narrow, without the details of healthy services. */
+export function table(
+  cloud: Cloud,
+  health: readonly Health[],
+  columns = process.stdout.columns || Number(process.env.COLUMNS) || Infinity,
+): string {
+  const services = [...new Set(health.map((each) => each.service))];
+  const cell = (service: string, host: string): string => {
+    const found = health.find((each) => each.service === service && each.host === host);
+    if (!found) return "";
+    return found.ok ? `ok  ${found.detail}`.trim() : "NOT OK";
+  };
+  const rows = [
+    ["", ...cloud.hosts.map((host) => host.name)],
+    ...services.map((service) => [service, ...cloud.hosts.map((host) => cell(service, host.name))]),
+  ];
+  const lines = textTable(rows);
+  if (
+    lines.some((line) => line.length > columns) &&
+    health.some(({ detail, ok }) => ok && detail)
+  ) {
+    const brief = health.map((each) => (each.ok ? { ...each, detail: "" } : each));
+    return table(cloud, brief, columns);
+  }
+  const failed = health.filter((each) => !each.ok);
+  return [
+    ...lines,
+    "",
+    failed.length === 0
+      ? `all ${health.length} checks passed`
+      : `${failed.length} of ${health.length} checks failed:`,
+    ...problemLines(cloud, failed),
+  ].join("\n");
+}
+
+/** A host that does not answer is one line, not one a check. */
+function problemLines(cloud: Cloud, failed: readonly Health[]): string[] {
+  return cloud.hosts.flatMap((host) => {
+    const here = failed.filter((each) => each.host === host.name);
+    const [first] = here;
+    return first && here.length > 1 && here.every((each) => each.detail === first.detail)
+      ? [`  ${host.name}: ${first.detail} (all ${here.length} checks)`]
+      : problems(here).map((line) => `  ${line}`);
+  });
+}

@@ -1,0 +1,286 @@
+import { hostOfMember, MEMBER, type MemberRecord } from "../hosts/members";
+import type { Cloud, HostConfig } from "../config";
+import { cloudHealth } from "./health";
+import { isUnreached, needHostFiles, onHost } from "../access/ssh";
+import { nameOf, type ResourceState } from "../../plan/plan";
+import { plural } from "../core/text";
+
+/** What a changed list of hosts means for quorum and data, from the configuration and the stack's state. */
+
+/** What the stack's state knows of a host. */
+export interface KnownHost extends MemberRecord {
+  readonly name: string;
+}
+
+interface HostLife {
+  /** What changes, and what that means; none where nothing does. */
+  readonly lines: readonly string[];
+  /** What must not be done, each with what to do. */
+  readonly refusals: readonly string[];
+  readonly rebuilt: readonly HostConfig[];
+}
+
+/** Roles whose hosts decide by majority, or hold what others need. */
+const COUNTED = ["controller", "storage"] as const;
+/** Services that need a majority of the controllers. */
+const BY_MAJORITY: readonly string[] = ["pacemaker", "mariadb", "rabbitmq", "ovn"];
+
+const JOINS = ". It joins the clusters of the others. This was tested with controllers only";
+
+/** The hosts of a state, by name. */
+export function knownHosts(resources: readonly ResourceState[]): KnownHost[] {
+  return resources
+    .filter(({ type, outputs }) => type === MEMBER && outputs?.roles !== undefined)
+    .map(({ urn, outputs }) => ({
+      ...(outputs as unknown as MemberRecord),
+      name: hostOfMember(nameOf(urn)),
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** What a configuration makes of the hosts that there are. Pure. */
+export function hostLife(
+  known: readonly KnownHost[],
+  { backend, hosts }: Pick<Cloud, "backend" | "hosts">,
+): HostLife {
+  // A stack that was never deployed, or not with a program that notes its hosts.
+  if (known.length === 0) return { lines: [], refusals: [], rebuilt: [] };
+  const before = new Map(known.map((host) => [host.name, host]));
+  const after = new Map(hosts.map((host) => [host.name, host]));
+  const isCounted = ({ roles }: Pick<HostConfig, "roles">): boolean =>
+    COUNTED.some((role) => roles.includes(role));
+  const others = (host: Pick<HostConfig, "name">, role: HostConfig["roles"][number]): string =>
+    hosts
+      .filter(
+        ({ name, roles, state }) =>
+          name !== host.name && roles.includes(role) && state === "active",
+      )
+      .map(({ name }) => name)
+      .join(", ");
+
+  const added = hosts.filter(({ name }) => !before.has(name));
+  const removed = known.filter(({ name }) => !after.has(name));
+  const rebuilt = hosts.filter(
+    ({ name, rebuild }) => rebuild > (before.get(name)?.rebuild ?? rebuild),
+  );
+  const lines: string[] = [];
+  const refusals: string[] = [];
+
+  for (const host of added) {
+    lines.push(`${host.name} is new (${host.roles.join(", ")})${isCounted(host) ? JOINS : ""}`);
+  }
+  for (const host of hosts) {
+    const former = before.get(host.name);
+    if (former === undefined || former.state === host.state) continue;
+    lines.push(
+      host.state === "drained"
+        ? `${host.name} will be drained: its servers (VMs) move to ${others(host, "compute")}, then its services stop`
+        : host.state === "absent"
+          ? `${host.name} is absent: it is left out until it is back`
+          : `${host.name} will be in service again`,
+    );
+  }
+  for (const { id, name } of hosts) {
+    const former = before.get(name)?.id ?? id;
+    if (id !== former)
+      refusals.push(
+        `hosts: ${name} was deployed with id ${former}, and now has ${id}. Its addresses depend on it. Fix: set id to ${former}`,
+      );
+  }
+  for (const host of hosts) {
+    const former = before.get(host.name)?.roles ?? host.roles;
+    const less = former.filter((role) => !host.roles.includes(role));
+    const more = host.roles.filter((role) => !former.includes(role));
+    if (less.length > 0)
+      refusals.push(
+        `hosts: ${host.name} can't lose the role ${less.join(", ")}: its services would keep running there. Fix: add the role again`,
+      );
+    if (more.length > 0 && backend === "lab")
+      refusals.push(
+        `hosts: ${host.name} can't get the role ${more.join(", ")}, because the image of a lab's host depends on its roles. Fix: add a new host`,
+      );
+    else if (more.length > 0)
+      lines.push(
+        `${host.name} gets the role ${more.join(", ")}${isCounted({ roles: more }) ? JOINS : ""}`,
+      );
+  }
+  for (const host of removed) {
+    if (host.state === "drained") {
+      lines.push(`${host.name} is removed`);
+      continue;
+    }
+    const roles = host.roles.join(", ");
+    refusals.push(
+      isCounted(host)
+        ? `hosts: ${host.name} (${roles}) can't be removed: the others need it for their majority or for copies of data. Fix: put it back. If it is lost, run \`./cloud host replace ${host.name}\``
+        : host.roles.includes("compute")
+          ? `hosts: ${host.name} can't be removed before it is drained: its servers (VMs) would be lost. Fix: put it back, run \`./cloud host drain ${host.name}\` and \`./cloud up\`, then remove it`
+          : `hosts: ${host.name} (${roles}) can't be removed: no other host takes over its gateways yet. Fix: put it back`,
+    );
+  }
+  for (const host of rebuilt) {
+    const parts = [`${host.name} is reinstalled: the data on its disks is lost`];
+    if (host.roles.includes("controller")) {
+      const all = hosts.filter(({ roles }) => roles.includes("controller")).length;
+      parts.push(
+        `quorum: ${all - 1} of ${all} controllers are left until it is back (${others(host, "controller")}), and ${spare(all - 1, all)}`,
+      );
+    }
+    if (host.roles.includes("storage"))
+      parts.push(`data: Ceph copies it again from ${others(host, "storage")}`);
+    if (host.roles.includes("network"))
+      parts.push(
+        `gateways: ${others(host, "network") || "no host"} ${others(host, "network").includes(",") ? "carry" : "carries"} floating IPs and routers until it is back`,
+      );
+    if (host.roles.includes("compute")) parts.push("its servers (VMs) start again when it is back");
+    lines.push(parts.join("; "));
+    if (host.state === "drained")
+      refusals.push(
+        `${host.name} cannot be reinstalled and drained at once. Fix: do one after the other`,
+      );
+  }
+  for (const host of hosts) {
+    const former = before.get(host.name);
+    if (former !== undefined && host.rebuild < former.rebuild)
+      refusals.push(
+        `hosts: ${host.name} has rebuild ${host.rebuild}, but ${former.rebuild} is done already. Fix: set it to ${former.rebuild}, or higher to reinstall the host`,
+      );
+  }
+  const changing = [...rebuilt, ...added].filter(isCounted).map(({ name }) => name);
+  if (rebuilt.filter(isCounted).length > 0 && changing.length > 1)
+    refusals.push(
+      `${changing.join(" and ")} can't be reinstalled or added at the same time: the cloud could lose its majority, or the last copy of data. Fix: do one, wait until \`./cloud status\` is healthy, then the next`,
+    );
+  const gateways = hosts.filter(
+    ({ roles, state }) => roles.includes("network") && state === "active",
+  );
+  if (gateways.length > 1 && gateways.every((host) => rebuilt.includes(host)))
+    refusals.push(
+      `${gateways.map(({ name }) => name).join(" and ")} are all hosts with the role network: no server (VM) could be reached from outside. Fix: do one, wait until \`./cloud status\` is healthy, then the next`,
+    );
+  return { lines, refusals, rebuilt };
+}
+
+function spare(left: number, all: number): string {
+  const more = left - (Math.floor(all / 2) + 1);
+  return more === 0 ? "if one more fails, the cloud stops" : `${more} more can fail`;
+}
+
+/** Reasons not to reinstall a host now, from the other hosts and from itself. */
+async function objections(cloud: Cloud, stack: string, host: HostConfig): Promise<string[]> {
+  const staying = cloud.hosts.filter(({ name }) => name !== host.name);
+  const counted = host.roles.includes("controller") ? BY_MAJORITY : [];
+  const wrong = (await cloudHealth({ ...cloud, hosts: staying }))
+    .filter(({ service, ok }) => counted.includes(service) && !ok)
+    .map(
+      ({ host: where, service, detail }) =>
+        `${where} ${service}: ${detail}. Fix: repair that first`,
+    );
+  if (host.roles.includes("controller")) {
+    const state = await nodeState(staying, stack, host.name);
+    if (state !== "offline") {
+      wrong.push(
+        state === "unclean"
+          ? `Pacemaker doesn't know whether ${host.name} is off. Fix: switch it off, then run \`pcs stonith confirm ${host.name}\` on another controller`
+          : `${host.name} is ${state} in Pacemaker. Fix: switch it off first, so that the others take over`,
+      );
+    }
+  }
+  if (host.roles.includes("storage")) {
+    const left = await inactive(staying, stack);
+    if (left !== "0")
+      wrong.push(
+        `${left} of Ceph's placement groups are not active, and ${host.name} may have the only copy. Fix: bring back the other storage hosts first`,
+      );
+  }
+  if (host.roles.includes("compute")) {
+    const guests = await runningGuests(host, cloud);
+    if (guests.length > 0)
+      wrong.push(
+        `${host.name} runs ${plural(guests.length, "VM")}. Fix: run \`./cloud host drain ${host.name}\` and \`./cloud up\` first. If they may stop, switch the host off`,
+      );
+  }
+  return wrong;
+}
+
+/** Of a host that answers; one that is lost runs nothing any more. A machine that was just installed has no libvirt. */
+async function runningGuests(host: HostConfig, { backend, stack }: Cloud): Promise<string[]> {
+  const command = "if command -v virsh >/dev/null; then virsh list --name --state-running; fi";
+  try {
+    const names = await onHost(stack, host, command, { limitSeconds: 40 });
+    return names.split("\n").filter(Boolean);
+  } catch (error) {
+    const { message } = error as Error;
+    // On bare metal nothing is deleted, and new hardware has another host key.
+    if (isUnreached(error) && (backend === "inventory" || /timed out|no route/i.test(message)))
+      return [];
+    throw new Error(
+      `expected a list of the servers (VMs) on ${host.name}, got ${message}. Fix: run \`./cloud credentials\`. If the host is lost, switch it off`,
+      { cause: error },
+    );
+  }
+}
+
+/** What the controllers among these say of another in Pacemaker: online, unclean, or offline and known to be. */
+export async function nodeState(
+  hosts: readonly HostConfig[],
+  stack: string,
+  name: string,
+): Promise<"offline" | "online" | "unclean"> {
+  const answer = await askAny(hosts, "controller", stack, "crm_mon --one-shot --output-as=xml");
+  const node = new RegExp(`<node name="${name}" [^>]*>`).exec(answer)?.[0] ?? "";
+  if (node.includes('unclean="true"')) return "unclean";
+  return node.includes('online="true"') ? "online" : "offline";
+}
+
+async function inactive(hosts: readonly HostConfig[], stack: string): Promise<string> {
+  const answer = await askAny(hosts, "storage", stack, "timeout 20 ceph --format json status");
+  const { pgmap } = JSON.parse(answer) as {
+    pgmap: { pgs_by_state?: { state_name: string; count: number }[] };
+  };
+  return String(
+    (pgmap.pgs_by_state ?? [])
+      .filter(({ state_name: state }) => !state.startsWith("active"))
+      .reduce((sum, { count }) => sum + count, 0),
+  );
+}
+
+/** The first of these hosts that answers. */
+async function askAny(
+  hosts: readonly HostConfig[],
+  role: HostConfig["roles"][number],
+  stack: string,
+  command: string,
+): Promise<string> {
+  const problems: string[] = [];
+  for (const host of hosts.filter(({ roles }) => roles.includes(role))) {
+    try {
+      return await onHost(stack, host, command, { limitSeconds: 40 });
+    } catch (error) {
+      problems.push(`${host.name}: ${(error as Error).message}`);
+    }
+  }
+  const reasons = problems.length > 0 ? ` (${problems.join("; ")})` : "";
+  throw new Error(`no host with the role ${role} answers${reasons}. Fix: see ./cloud status`);
+}
+
+/**
+ * What the configured list of hosts changes.
+ * @param ask Ask the hosts that stay, too: `up` does, a preview connects to no host.
+ * @throws Error with a line for each change that would lose quorum or data.
+ */
+export async function checkHosts(
+  cloud: Cloud,
+  known: readonly KnownHost[],
+  ask: boolean,
+): Promise<HostLife> {
+  const life = hostLife(known, cloud);
+  const refusals = [...life.refusals];
+  if (ask && refusals.length === 0 && life.rebuilt.length > 0) {
+    // Without them ssh fails as for a lost host.
+    needHostFiles(cloud.stack);
+    for (const host of life.rebuilt) refusals.push(...(await objections(cloud, cloud.stack, host)));
+  }
+  if (refusals.length > 0) throw new Error(refusals.join("\nerror: "));
+  return life;
+}

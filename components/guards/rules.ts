@@ -1,0 +1,181 @@
+import { X509Certificate } from "node:crypto";
+import type { StepDocument } from "../core/document";
+import type { HostConfig } from "../config/cloud";
+
+/**
+ * What an operator's configuration may do, and should know about. `components/config/semantics.ts` refuses what can never work.
+ * docs/policies.md is written from these rules.
+ */
+
+/** What the rules look at in a plan. */
+export interface Judged {
+  readonly lab: boolean;
+  readonly hosts: readonly Pick<HostConfig, "name" | "roles" | "failureDomain">[];
+  readonly documents: readonly StepDocument[];
+  /** False where the passphrase of the stack's secrets is empty or generated. */
+  readonly ownPassphrase?: boolean;
+}
+
+export interface Rule {
+  readonly name: string;
+  /** A broken mandatory rule stops `preview` and `up`. */
+  readonly severity: "mandatory" | "advisory";
+  readonly demand: string;
+  readonly reason: string;
+  readonly fix: string;
+  /** One sentence for each violation. */
+  readonly find: (plan: Judged) => readonly string[];
+}
+
+const DAY_MS = 24 * 3600 * 1000;
+/** Let's Encrypt advises to renew a certificate that early. */
+const ENOUGH_DAYS = 30;
+
+function certificate({ documents }: Judged): { from: number; until: number } | undefined {
+  const file = documents
+    .map(({ files }) => files?.["/etc/haproxy/certs/public.pem"])
+    .find((each) => each !== undefined);
+  if (file === undefined) return undefined;
+  const { validFrom, validTo } = new X509Certificate(file.content);
+  return { from: Date.parse(validFrom), until: Date.parse(validTo) };
+}
+
+const day = (time: number): string => new Date(time).toISOString().slice(0, 10);
+
+function withRole({ hosts }: Judged, role: HostConfig["roles"][number]): string[] {
+  return hosts.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
+}
+
+/** What the program passes to Ceph. */
+function ceph({ documents }: Judged) {
+  const params = documents.find(
+    ({ step }) => step.service === "ceph" && step.stage === "bootstrap",
+  )?.params;
+  return params as { min_size: number; size: number; monitors: readonly string[] } | undefined;
+}
+
+/** Failure domains that hold more of these hosts than may be lost at once. One domain for all says that there is only one. */
+function crowded({ hosts }: Judged, what: string, names: readonly string[], most: number) {
+  const domains = new Map(hosts.map(({ name, failureDomain }) => [name, failureDomain]));
+  const all = new Set(domains.values());
+  if (all.size === 1 || most < 1) return [];
+  return [...all].flatMap((domain) => {
+    const inside = names.filter((name) => domains.get(name) === domain);
+    return inside.length > most
+      ? [
+          `failure domain ${domain}: expected at most ${most} of ${names.length} ${what}, got ${inside.join(", ")}`,
+        ]
+      : [];
+  });
+}
+
+export const RULES: readonly Rule[] = [
+  {
+    name: "ceph-two-at-least",
+    severity: "advisory",
+    demand: "Ceph confirms a write when two hosts have it.",
+    reason: "With one copy, a confirmed write is lost with that host. A trial cloud may accept it.",
+    fix: "set ceph.replicas to 3 and ceph.minReplicas to 2",
+    find: (plan) => {
+      const least = ceph(plan)?.min_size ?? 2;
+      return least < 2 ? [`ceph.minReplicas: expected 2 or more, got ${least}`] : [];
+    },
+  },
+  {
+    name: "monitors-spread",
+    severity: "advisory",
+    demand: "No failure domain has a majority of Ceph's monitors.",
+    reason: "If that one fails, all volumes stop.",
+    fix: "place the storage hosts with the lowest ids in three failure domains",
+    find: (plan) => {
+      const monitors = (ceph(plan)?.monitors ?? []).map((each) => each.split(" ")[0]!);
+      return crowded(plan, "monitors", monitors, Math.floor((monitors.length - 1) / 2));
+    },
+  },
+  {
+    name: "copies-spread",
+    severity: "advisory",
+    demand: "Ceph keeps taking writes when any one failure domain is lost.",
+    reason: "One rack can hold several copies.",
+    fix: "have at most ceph.replicas - ceph.minReplicas storage hosts in one failure domain",
+    find: (plan) => {
+      const { min_size: least = 0, size = 0 } = ceph(plan) ?? {};
+      return crowded(plan, "storage hosts", withRole(plan, "storage"), size - least);
+    },
+  },
+  {
+    name: "gateways-spread",
+    severity: "advisory",
+    demand: "The network hosts are in more than one failure domain.",
+    reason: "If their rack fails, servers lose their floating addresses and the way outside.",
+    fix: "give the role network to a host in another failure domain",
+    find: (plan) => {
+      const gateways = withRole(plan, "network");
+      return crowded(plan, "network hosts", gateways, gateways.length - 1);
+    },
+  },
+  {
+    name: "tls-outside-the-lab",
+    severity: "mandatory",
+    demand: "Outside the lab, the public APIs of a cloud use TLS.",
+    reason: "Passwords and tokens would cross the network in clear text.",
+    fix: "set tls.certificate (see `./cloud certificate request`)",
+    find: (plan) =>
+      plan.lab || withRole(plan, "compute").length === 0 || certificate(plan)
+        ? []
+        : ["tls.certificate: expected a certificate for the public APIs, got none"],
+  },
+  {
+    name: "certificate-in-date",
+    severity: "mandatory",
+    demand: "The certificate of the public APIs is valid today.",
+    reason: "Clients refuse an expired one.",
+    fix: "renew it (`./cloud certificate request`) and save it in the file of tls.certificate",
+    find: (plan) => {
+      const { from, until } = certificate(plan) ?? { from: 0, until: Infinity };
+      return from > Date.now() || until < Date.now()
+        ? [`tls.certificate: expected one that is valid today, got ${day(from)} to ${day(until)}`]
+        : [];
+    },
+  },
+  {
+    name: "certificate-lasts",
+    severity: "advisory",
+    demand: `The certificate of the public APIs is valid for ${ENOUGH_DAYS} more days.`,
+    reason: "A renewal on the last day leaves no time for mistakes.",
+    fix: "renew it (`./cloud certificate request`) and save it in the file of tls.certificate",
+    find: (plan) => {
+      const { until } = certificate(plan) ?? { until: Infinity };
+      const left = (until - Date.now()) / DAY_MS;
+      return left >= 0 && left < ENOUGH_DAYS
+        ? [`tls.certificate: expected ${ENOUGH_DAYS} more days, but it ends on ${day(until)}`]
+        : [];
+    },
+  },
+  {
+    name: "passphrase-outside-the-lab",
+    severity: "advisory",
+    demand: "Outside the lab, you chose and backed up the passphrase of the stack's secrets.",
+    reason:
+      "`./cloud` keeps a generated one on this machine only. Without it, the cloud's passwords cannot be read.",
+    fix: "back up ~/.local/state/openstack-ha/passphrase elsewhere and set PULUMI_CONFIG_PASSPHRASE_FILE to your copy, or use a key service (`pulumi stack change-secrets-provider`)",
+    find: ({ lab, ownPassphrase = true }) =>
+      lab || ownPassphrase
+        ? []
+        : [
+            "PULUMI_CONFIG_PASSPHRASE_FILE: expected a passphrase of your own, got an empty or generated one",
+          ],
+  },
+];
+
+/** What breaks the rules, mandatory ones first, each with its fix on one line. */
+export function violations(
+  plan: Judged,
+  rules: readonly Rule[] = RULES,
+): { readonly rule: Rule; readonly message: string }[] {
+  return rules
+    .flatMap((rule) =>
+      rule.find(plan).map((found) => ({ rule, message: `${found}. Fix: ${rule.fix}` })),
+    )
+    .sort((a, b) => b.rule.severity.localeCompare(a.rule.severity));
+}

@@ -1,0 +1,107 @@
+import { RUNNER, type StepDocument, withoutSudo } from "../components/core/document";
+
+/** Pulumi's plans (`pulumi preview --json --show-sames`) and states (`pulumi stack export`), as far as the tools read them. */
+
+export interface Plan {
+  readonly steps: readonly PlanStep[];
+  readonly diagnostics?: readonly Diagnostic[];
+}
+
+export interface Diagnostic {
+  readonly severity: string;
+  readonly message: string;
+  readonly urn?: string;
+}
+
+export interface PlanStep {
+  /** `same`, `create`, `update`, `delete`, `replace`, `create-replacement` … */
+  readonly op: string;
+  readonly urn: string;
+  readonly oldState?: ResourceState;
+  readonly newState?: ResourceState;
+  /** Top-level inputs that differ. */
+  readonly diffReasons?: readonly string[] | null;
+  /** Those of them that cannot be changed in place. */
+  readonly replaceReasons?: readonly string[] | null;
+}
+
+export interface ResourceState {
+  readonly urn: string;
+  readonly type: string;
+  /** It was replaced, and is still to be deleted. */
+  readonly delete?: boolean;
+  readonly inputs?: Inputs;
+  readonly outputs?: Inputs;
+  readonly parent?: string;
+  readonly provider?: string;
+  readonly dependencies?: readonly string[];
+  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
+  readonly deletedWith?: string;
+  readonly replacementTrigger?: unknown;
+  readonly replaceWith?: readonly string[];
+}
+
+export type Inputs = Readonly<Record<string, unknown>>;
+
+/** In place of a value that is known only after `up` has made something else. */
+export const UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+/** In place of a secret. */
+export const BLINDED = "[secret]";
+
+/** Operations that change nothing. Any other one counts as a change, also one that Pulumi adds later. */
+export const QUIET: ReadonlySet<string> = new Set(["same", "read", "refresh"]);
+
+/** @throws Error if the text is no plan. */
+export function parsePlan(text: string): Plan {
+  const plan = read(text);
+  if (plan?.steps === undefined && plan?.changeSummary === undefined) {
+    throw new Error(`pulumi preview: expected JSON, got ${text.slice(0, 200)}`);
+  }
+  // Where nothing changes, there are none.
+  return { steps: [], ...plan };
+}
+
+function read(text: string): (Partial<Plan> & { changeSummary?: unknown }) | null {
+  try {
+    return JSON.parse(text) as Partial<Plan>;
+  } catch {
+    return null;
+  }
+}
+
+/** Why a pulumi failed. With --json its errors are in the plan. */
+export function failure({ stdout, stderr }: { stdout: string; stderr: string }): string {
+  const errors = (read(stdout)?.diagnostics ?? [])
+    .filter(({ severity }) => severity === "error")
+    .map(({ message }) =>
+      message
+        .replace(/<\{%[^%]*%\}>/g, "")
+        .trim()
+        .replace(/^error: /, ""),
+    );
+  return errors.join("\n") || stderr.trim() || stdout.trim();
+}
+
+/** The last part of a URN. */
+export function nameOf(urn: string): string {
+  return urn.split("::").at(-1) ?? urn;
+}
+
+/** The host that a resource's name ends with: `base-runner-ctl1`. */
+export function hostIn(name: string, hosts: Iterable<string>): string | undefined {
+  const found = [...hosts].filter((host) => name.endsWith(`-${host}`));
+  return found.sort((a, b) => b.length - a.length)[0];
+}
+
+/** The document of a step; undefined for any other resource. */
+export function documentOf(
+  state: Pick<ResourceState, "inputs"> | undefined,
+): StepDocument | undefined {
+  const inputs = state?.inputs;
+  // Pulumi's policies throw for an unknown value: only a step's input is read.
+  if (withoutSudo(inputs?.create) !== RUNNER) return undefined;
+  const text = inputs?.stdin;
+  return typeof text === "string" && text.startsWith("{")
+    ? (JSON.parse(text) as StepDocument)
+    : undefined;
+}

@@ -1,0 +1,76 @@
+import { isDeepStrictEqual } from "node:util";
+import { remember } from "../../components/config/once";
+import type { Inputs, Plan, PlanStep, ResourceState } from "../plan";
+import { pulumi } from "../../cli/project/stack";
+
+/** What a program makes in an empty stack. */
+export interface Planned {
+  readonly plan: Plan;
+  /** By URN, with the secrets that the plan hides. */
+  readonly inputs: ReadonlyMap<string, Inputs>;
+}
+
+/** The plan of Pulumi's for a cloud that was deployed from one program, and is changed to that of another. */
+export function compare(before: Planned, after: Planned): Plan {
+  const old = new Map(before.plan.steps.map(({ newState, urn }) => [urn, newState]));
+  const replaced = new Set<string>();
+  // What a resource depends on comes before it.
+  const steps = after.plan.steps.map((step): PlanStep => {
+    const { urn } = step;
+    const oldState = old.get(urn);
+    if (!oldState || !step.newState) return step;
+    const was = before.inputs.get(urn) ?? {};
+    const is = settled(after.inputs.get(urn), was);
+    const newState = { ...step.newState, inputs: settled(step.newState.inputs, oldState.inputs) };
+    const diffReasons = Object.keys({ ...was, ...is }).filter(
+      (input) =>
+        !isDeepStrictEqual(was[input], is[input]) ||
+        // The id of what it refers to will change.
+        newState.propertyDependencies?.[input]?.some((each) => replaced.has(each)),
+    );
+    const replaceReasons = diffReasons.filter((input) => isFixed(newState, input));
+    const replace =
+      replaceReasons.length > 0 ||
+      !isDeepStrictEqual(oldState.replacementTrigger, newState.replacementTrigger) ||
+      newState.replaceWith?.some((each) => replaced.has(each));
+    if (replace) replaced.add(urn);
+    const op = replace ? "replace" : diffReasons.length > 0 ? "update" : "same";
+    return { op, urn, oldState, newState, diffReasons, replaceReasons };
+  });
+  const kept = new Set(steps.map(({ urn }) => urn));
+  const deleted = [...old].flatMap(([urn, oldState]) =>
+    oldState && !kept.has(urn) ? [{ op: "delete", urn, oldState }] : [],
+  );
+  return { ...after.plan, steps: [...steps, ...deleted] };
+}
+
+/** Pulumi keeps what a provider once chose, such as a name with a random end. */
+function settled(inputs: Inputs = {}, old: Inputs = {}): Inputs {
+  const chosen = ((inputs.__defaults ?? []) as string[]).filter((input) => input in old);
+  return { ...inputs, ...Object.fromEntries(chosen.map((input) => [input, old[input]])) };
+}
+
+interface Property {
+  readonly replaceOnChanges?: boolean;
+  readonly willReplaceOnChanges?: boolean;
+}
+
+interface Schema {
+  readonly resources: Record<string, { inputProperties: Record<string, Property> }>;
+}
+
+const schemas = new Map<string, Schema>();
+
+/** Whether its provider replaces a resource for a change of this input. */
+function isFixed({ type }: ResourceState, input: string): boolean {
+  const provider = type.split(":")[0]!;
+  if (provider === "pulumi") return false;
+  const schema = remember(
+    schemas,
+    provider,
+    () => JSON.parse(pulumi(["package", "get-schema", provider])) as Schema,
+  );
+  const { replaceOnChanges = false, willReplaceOnChanges = false } =
+    schema.resources[type]?.inputProperties[input] ?? {};
+  return replaceOnChanges || willReplaceOnChanges;
+}

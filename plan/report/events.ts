@@ -1,0 +1,340 @@
+import type { Impact } from "../../components/core/service";
+import { SERVICES } from "../../components/services";
+import { MEMBER } from "../../components/hosts/members";
+import { secretsIn } from "../../components/core/step";
+import type { Plan } from "../plan";
+import { type Change, changesOf, compare } from "./changes";
+
+/** What of a plan users or operators may notice, in the order in which it happens. Pure. */
+
+export interface Event {
+  /** From 1. Events of the same number may happen at the same time. */
+  readonly order: number;
+  readonly what: string;
+  /** `restarts`, `is deleted` … */
+  readonly how: string;
+  readonly notice: string;
+  /** None for what is not on a host. */
+  readonly hosts: readonly string[];
+  /** One host after the other. */
+  readonly turns: boolean;
+  readonly apiCallsMayFail: boolean;
+  /** Running servers (VMs) lose packets, or wait for their volumes. */
+  readonly serversPause: boolean;
+  /** What is gone afterwards: the thing itself, its address, or `up`'s control of it. */
+  readonly loses?: "itself" | "address" | "control";
+}
+
+/** What one change does. */
+type Effect = Pick<Event, "what" | "how" | "notice"> &
+  Partial<Pick<Event, "turns" | "apiCallsMayFail" | "serversPause" | "loses">> & {
+    /** For all hosts at once. */
+    readonly everywhere?: true;
+  };
+
+export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
+  const files = changedFiles(changes);
+  const found = changes.flatMap((change) =>
+    [
+      ...removals(change, changes),
+      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()),
+      ...clusterEvents(change),
+      ...otherUpdates(change),
+      ...rotations(change),
+    ].map((effect) => ({ effect, change })),
+  );
+  const depths = depthsOf(plan, new Set(found.map(({ change }) => change.urn)));
+  const events = new Map<string, Event>();
+  for (const { change, effect } of found) {
+    const { everywhere, ...rest } = effect;
+    const key = JSON.stringify(rest);
+    const { hosts = [], order = Infinity } = events.get(key) ?? {};
+    // Pulumi deletes at the end.
+    const depth = change.op === "delete" ? Number.MAX_SAFE_INTEGER : (depths.get(change.urn) ?? 0);
+    const host = everywhere || change.host === undefined ? [] : [change.host];
+    events.set(key, {
+      ...{ turns: false, apiCallsMayFail: false, serversPause: false, ...rest },
+      order: Math.min(order, depth),
+      hosts: [...new Set([...hosts, ...host])].sort(),
+    });
+  }
+  const orders = [...new Set([...events.values()].map(({ order }) => order))].sort((a, b) => a - b);
+  return [...events.values()]
+    .map((event) => ({ ...event, order: orders.indexOf(event.order) + 1 }))
+    .sort((a, b) => a.order - b.order || compare(a.what, b.what) || compare(a.how, b.how));
+}
+
+// ---- What is replaced or removed --------------------------------------------------------------------------------
+
+function removals(change: Change, changes: readonly Change[]): Effect[] {
+  const { deletedWith, host, name, op, type } = change;
+  if (op === "create" || op === "update") return isDrain(change) ? [DRAINED] : [];
+  const gone = op === "delete";
+  if (!gone && !op.includes("replace")) {
+    const notice = "unknown to this report: see `./cloud preview --diff`";
+    return [{ what: name, how: `has the operation ${op}`, notice, loses: "itself" }];
+  }
+  const virtual = name.startsWith("libvirt-domain-");
+  if (virtual || name.startsWith("lab-host-")) {
+    const balances = changes.some((each) => each.host === host && each.component === "haproxy");
+    const disk = virtual ? (gone ? "disks" : "root disk") : "disk";
+    const kept = virtual ? "; its Ceph disk stays" : "";
+    return [
+      {
+        what: `the host with its ${disk}`,
+        how: gone ? "is deleted" : "is reinstalled",
+        notice: gone
+          ? "all data on it is lost"
+          : `it is powered off, servers and data on it are lost, and all its steps run again${kept}`,
+        apiCallsMayFail: balances,
+        loses: "itself",
+      },
+    ];
+  }
+  // The host's own line covers it.
+  const machine = changes.find(({ urn }) => urn === deletedWith);
+  if (host !== undefined && (gone ? machine?.op === "delete" : machine?.op.includes("replace")))
+    return [];
+  if (!gone) {
+    const reasons = change.replaceReasons.join(", ");
+    return [
+      {
+        what: name,
+        how: "is replaced",
+        notice: `it cannot be changed in place${reasons && ` (${reasons})`}; what uses it may fail meanwhile`,
+        apiCallsMayFail: type.startsWith("openstack:"),
+        loses: "itself",
+      },
+    ];
+  }
+  if (type === MEMBER) {
+    const notice = "drain it first, or Pulumi refuses; Nova, Placement and OVN forget it";
+    return [{ what: host ?? name, how: "leaves the cloud", notice, loses: "control" }];
+  }
+  // Draining a host stops the services that it loses.
+  if (changes.some((each) => each.host === host && isDrain(each))) return [];
+  if (change.forgotten) {
+    if (becomesAbsent(host, changes)) return [ABSENT];
+    return [
+      {
+        what: change.before ? `what ${change.component} has set up` : `what ${name} has made`,
+        how: "is left as it is",
+        notice: "nothing is undone: it keeps running, and `up` no longer manages it",
+        loses: "control",
+      },
+    ];
+  }
+  return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
+}
+
+/** The host loses even its first step, but stays a member of the cloud. */
+function becomesAbsent(host: string | undefined, changes: readonly Change[]): boolean {
+  const deleted = changes.filter((each) => each.host === host && each.op === "delete");
+  return (
+    deleted.some(({ name }) => name.startsWith("base-runner-")) &&
+    !deleted.some(({ type }) => type === MEMBER)
+  );
+}
+
+const ABSENT: Effect = {
+  what: "the host",
+  how: "is marked absent",
+  notice:
+    "Pulumi forgets its steps, and deletes nothing on it. Servers (VMs) that are still there won't be evacuated",
+  loses: "control",
+};
+
+function isDrain({ before, after }: Change): boolean {
+  return after?.params?.state === "drained" && before?.params?.state !== "drained";
+}
+
+const DRAINED: Effect = {
+  what: "the host",
+  how: "is drained",
+  notice:
+    "running servers move to other hosts without a stop, and stopped ones too; then nova-compute, OVN's controller and the metadata agent stop there",
+};
+
+// ---- What restarts ----------------------------------------------------------------------------------------------
+
+interface ChangedFile {
+  readonly before: string;
+  readonly after: string;
+  /** A secret in it has a new version. */
+  readonly rotated: boolean;
+}
+
+/** By host and path, whichever step writes them. */
+function changedFiles(changes: readonly Change[]): Map<string, Map<string, ChangedFile>> {
+  const byHost = new Map<string, Map<string, ChangedFile>>();
+  for (const { host = "", before, after, secrets } of changes) {
+    if (!before || !after) continue;
+    const files = byHost.get(host) ?? new Map<string, ChangedFile>();
+    byHost.set(host, files);
+    for (const path of Object.keys({ ...before.files, ...after.files })) {
+      const [was, now] = [before.files?.[path], after.files?.[path]];
+      const used = now ? secretsIn({ [path]: now }) : [];
+      const rotated = secrets.some(({ name }) => used.includes(name));
+      if (was?.content !== now?.content || rotated)
+        files.set(path, { before: was?.content ?? "", after: now?.content ?? "", rotated });
+    }
+  }
+  return byHost;
+}
+
+function restarts({ after, op }: Change, files: ReadonlyMap<string, ChangedFile>): Effect[] {
+  // What runs for the first time interrupts nothing.
+  if (!after || op !== "update") return [];
+  const service = SERVICES.find(({ name }) => name === after.step.service);
+  return (service?.impacts ?? [])
+    .filter(({ stage = "start" }) => stage === after.step.stage)
+    .filter((each) => [...files].some(([path, file]) => isFor(each, path) && isRead(each, file)))
+    .map(({ apiCallsMayFail, how, notice, serversPause = false, turns, what }) => {
+      return { apiCallsMayFail, how, notice, serversPause, turns, what };
+    });
+}
+
+/** Whether more of it changes than lines that wait for the next start. */
+function isRead({ exceptLines }: Impact, { before, after, rotated }: ChangedFile): boolean {
+  if (exceptLines === undefined || rotated) return true;
+  const lines = (text: string): string =>
+    text
+      .split("\n")
+      .filter((line) => !line.startsWith(exceptLines))
+      .join("\n");
+  return lines(before) !== lines(after);
+}
+
+export function isFor({ files }: Pick<Impact, "files">, path: string): boolean {
+  return files.some((each) =>
+    each.endsWith("*") ? path.startsWith(each.slice(0, -1)) : path === each,
+  );
+}
+
+// ---- What Pacemaker does ----------------------------------------------------------------------------------------
+
+/** Pacemaker restarts a resource whose agent or parameters change, wherever it runs and at once. */
+function clusterEvents({ after, before, op }: Change): Effect[] {
+  if (op !== "update" || after?.step.service !== "pacemaker" || after.step.stage !== "bootstrap")
+    return [];
+  const now = primitives(after.params?.resources);
+  return [...primitives(before?.params?.resources)].flatMap(([id, from]) => {
+    const to = now.get(id);
+    if (from === to) return [];
+    return [{ what: id, everywhere: true, ...clusterEvent(id, from, to) }];
+  });
+}
+
+function clusterEvent(id: string, from: string, to: string | undefined): Omit<Effect, "what"> {
+  const apiCallsMayFail = true;
+  if (to === undefined) {
+    const notice = "everyone who uses it";
+    return { how: "is stopped and removed", notice, apiCallsMayFail, loses: "itself" };
+  }
+  if (id.startsWith("fence-"))
+    return { how: "restarts", notice: "nobody, unless a host must be fenced meanwhile" };
+  if (id.startsWith("vip-")) {
+    const [old, address] = [from, to].map(
+      (each) => /name="ip" value="([^"]*)"/.exec(each)?.[1] ?? "?",
+    );
+    return old === address
+      ? { how: "fails over", notice: "connections to the address are cut", apiCallsMayFail }
+      : {
+          how: `changes its address to ${address!}`,
+          notice: `clients of ${old!} fail until they use ${address!}`,
+          apiCallsMayFail,
+          loses: "address",
+        };
+  }
+  // components/ha/pacemaker/bootstrap.sh changes these without a restart.
+  const rest = (text: string): string =>
+    text.replace(/name="(cluster_host_map|wsrep_cluster_address)" value="[^"]*"/g, "");
+  if (id === "galera" && rest(from) === rest(to))
+    return { how: "learns its new members", notice: "nobody: new members begin with a copy" };
+  const notice = "Pacemaker restarts it on all controllers at once";
+  return { how: "restarts", notice, apiCallsMayFail };
+}
+
+/** Agent and parameters of each resource by id. Its operations can change without a restart. */
+function primitives(xml: unknown): Map<string, string> {
+  const found = String(xml).matchAll(/<primitive id="([^"]+)"([^>]*)>([^]*?)<\/primitive>/g);
+  return new Map(
+    [...found].map(([, id = "", agent = "", body = ""]) => [
+      id,
+      agent + (/<instance_attributes[^]*<\/instance_attributes>/.exec(body)?.[0] ?? ""),
+    ]),
+  );
+}
+
+// ---- What is no step of a service -------------------------------------------------------------------------------
+
+function otherUpdates({ blinded, name, op, texts, type }: Change): Effect[] {
+  if (op !== "update") return [];
+  if (name.startsWith("lab-host-")) {
+    const what = "the lab's host";
+    return texts.some(({ diff }) => diff.lines.some((line) => /^[-+]\s*role:/.test(line)))
+      ? [{ what, how: "is refused", notice: "its disk was made for other roles: add a new host" }]
+      : [
+          {
+            what,
+            how: "may restart",
+            notice: "a change of its networks or devices powers it off and on",
+            apiCallsMayFail: true,
+          },
+        ];
+  }
+  if (name.startsWith("libvirt-size-")) {
+    const notice = "nobody: disks grow at once, memory and processors at the next power cycle";
+    return [{ what: "the virtual machine's size", how: "changes in place", notice }];
+  }
+  if (type.startsWith("openstack:") && blinded.length > 0)
+    return [{ ...ROTATED, what: `${blinded.join(", ")} of ${name}` }];
+  return [];
+}
+
+const ROTATED = {
+  how: "changes",
+  notice: "services that still have the old one can't log in with it until they restart",
+  apiCallsMayFail: true,
+};
+
+/** A step gives a new password to the database, the message bus, Ceph or a BMC before all services have it. */
+function rotations({ after, op, secrets }: Change): Effect[] {
+  if (op !== "update" || !after) return [];
+  const { service, stage } = after.step;
+  const gives =
+    stage === "bootstrap" ||
+    ["rabbitmq start", "pacemaker configure"].includes(`${service} ${stage}`);
+  return secrets
+    .filter(({ from, name, to }) => gives && from && to && name !== "corosync-authkey")
+    .map(({ name }) => ({
+      ...ROTATED,
+      what: `the secret ${name}`,
+      ...(service === "pacemaker"
+        ? { notice: "no host can be fenced until BMC and cluster agree", apiCallsMayFail: false }
+        : {}),
+    }));
+}
+
+// ---- Order ------------------------------------------------------------------------------------------------------
+
+/** How many of these come before each resource, along the longest way through all it waits for. */
+function depthsOf(plan: Plan, counted: ReadonlySet<string>): Map<string, number> {
+  const dependencies = new Map(
+    plan.steps.map(({ urn, newState }) => [urn, newState?.dependencies ?? []]),
+  );
+  const depths = new Map<string, number>();
+  const depth = (urn: string): number => {
+    const known = depths.get(urn);
+    if (known !== undefined) return known;
+    // A file that was edited may have a circle.
+    depths.set(urn, 0);
+    const before = (dependencies.get(urn) ?? []).map(
+      (each) => depth(each) + (counted.has(each) ? 1 : 0),
+    );
+    depths.set(urn, Math.max(0, ...before));
+    return depths.get(urn)!;
+  };
+  for (const urn of dependencies.keys()) depth(urn);
+  return depths;
+}
