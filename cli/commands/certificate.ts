@@ -3,11 +3,12 @@ import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { cloudBeforeTls, stackSecrets } from "../project/stack";
+import { cloudBeforeTls } from "../project/stack";
 import { certificateKey } from "../../components/guards/certificate";
 import { openStack } from "../project/engine";
 import { ensureSeed } from "./up";
 import { ROOT } from "../../components/core/paths";
+import { stackSecrets } from "../project/state";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
 const DAYS = "825";

@@ -1,8 +1,9 @@
 import * as os from "node:os";
 import { hasCompute } from "../../components/services";
-import { stackCloud, stackOutputs } from "../project/stack";
+import { stackCloud } from "../project/stack";
 import { dashboardUrl } from "../operations/tempest-conf";
 import { announce } from "../terminal";
+import { stackOutputs } from "../project/state";
 
 export function run(stack: string): void {
   const cloud = stackCloud(stack);

@@ -1,8 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud } from "../../components/config";
-import { PARALLEL } from "../project/pulumi";
-import { pulumi } from "../project/stack";
+import { PARALLEL, pulumi } from "../project/pulumi";
 import { stackFile } from "../project/stack-file";
 import { announce, ask } from "../terminal";
 import { COULD_NOT_RUN } from "../program";

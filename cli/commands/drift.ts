@@ -7,9 +7,10 @@ import { type HostScan, scanHosts } from "../operations/drift/scan";
 import { plannedSteps } from "../operations/drift/steps";
 import { checkOnHost, HostError, needHostFiles } from "../../components/access/ssh";
 import type { ResourceState } from "../../plan/plan";
-import { stackCloud, stackState } from "../project/stack";
+import { stackCloud } from "../project/stack";
 import { plural } from "../../components/core/text";
 import { ask } from "../terminal";
+import { stackState } from "../project/state";
 
 /** Seconds that a host has for all of its steps. */
 const HOST_SECONDS = 300;

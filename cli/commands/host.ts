@@ -4,10 +4,10 @@ import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { isMap, isScalar, isSeq, parseDocument, type Scalar, type YAMLMap } from "yaml";
 import { parseSource } from "../../components/config";
 import { reboot } from "../operations/reboot";
-import { PROJECT, stackCloud, stackSource } from "../project/stack";
+import { stackCloud, stackSource } from "../project/stack";
 import { announce, knownHost } from "../terminal";
 import { run as preview } from "./preview";
-import { ROOT } from "../../components/core/paths";
+import { ROOT, NAMESPACE } from "../../components/core/paths";
 
 type Verb = "activate" | "drain" | "reboot" | "replace";
 
@@ -30,7 +30,7 @@ export async function run(
 
 async function edit(stack: string, verb: Verb, name: string): Promise<number> {
   const source = stackSource(stack);
-  const host = knownHost(parseSource(source, { project: PROJECT, stack }), name);
+  const host = knownHost(parseSource(source, { project: NAMESPACE, stack }), name);
   const file = path.join(ROOT, source.file ?? `Pulumi.${stack}.yaml`);
   const text = fs.readFileSync(file, "utf8");
   const changed =
@@ -53,7 +53,7 @@ async function edit(stack: string, verb: Verb, name: string): Promise<number> {
 /** The text of a YAML file with an option of a host set, and all else as it was. */
 export function withHostOption(text: string, host: string, option: string, value: string): string {
   const document = parseDocument(text);
-  const hosts = document.getIn(["config", `${PROJECT}:hosts`]) ?? document.get("hosts");
+  const hosts = document.getIn(["config", `${NAMESPACE}:hosts`]) ?? document.get("hosts");
   const item = (isSeq(hosts) ? hosts.items : []).find(
     (each): each is YAMLMap => isMap(each) && each.get("name") === host,
   );

@@ -2,9 +2,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { Guests } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
-import { stackCloud, stackOutputs } from "../project/stack";
+import { stackCloud } from "../project/stack";
 import { announce } from "../terminal";
 import { cloudFolder } from "../../components/core/paths";
+import { stackOutputs } from "../project/state";
 
 interface Options {
   readonly delete?: boolean;

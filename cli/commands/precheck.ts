@@ -1,10 +1,11 @@
 import { precheck, publicKey, table } from "../../components/guards/precheck";
-import { cloudBeforeTls, stackSecrets } from "../project/stack";
+import { cloudBeforeTls } from "../project/stack";
 import { validCloud } from "../../components/guards/certificate";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM, forThisStack } from "../program";
 import { openStack } from "../project/engine";
 import { ensureSeed } from "./up";
+import { stackSecrets } from "../project/state";
 
 interface Options {
   readonly json?: boolean;

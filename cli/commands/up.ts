@@ -2,12 +2,11 @@ import { randomBytes } from "node:crypto";
 import { hasCompute } from "../../components/services";
 import { firstServers } from "../../components/guards/first-server";
 import { checkHosts, hostLife } from "../../components/guards/host-life";
-import { PARALLEL } from "../project/pulumi";
+import { PARALLEL, pulumi } from "../project/pulumi";
 import { writeCredentials } from "../../components/access/credentials";
 import { noteUnfinished, removeLeftovers } from "../../components/guards/leftovers";
 import { precheck, table as findingsTable } from "../../components/guards/precheck";
 import { healthWithin, table } from "../../components/guards/health";
-import { pulumi, stackSecrets } from "../project/stack";
 import { plural } from "../../components/core/text";
 import { validCloud } from "../../components/guards/certificate";
 import { announce, ask } from "../terminal";
@@ -15,6 +14,7 @@ import { COULD_NOT_RUN, FOUND_PROBLEM, Problem } from "../program";
 import { openStack, operate, POLICIES } from "../project/engine";
 import { hasLab, resume } from "./lab";
 import { changeLines, Progress } from "../progress";
+import { stackSecrets } from "../project/state";
 
 interface Options {
   readonly yes?: boolean;

@@ -6,9 +6,10 @@ import * as readline from "node:readline";
 import { hasCompute } from "../../components/services";
 import { OpenStack, type Thing } from "../../components/access/openstack";
 import { authorityFile } from "../../components/access/credentials";
-import { type Outputs, stackCloud, stackOutputs } from "../project/stack";
+import { stackCloud } from "../project/stack";
 import { COMMON, tempestConf } from "../operations/tempest-conf";
 import { cloudFolder, scriptPath } from "../../components/core/paths";
+import { stackOutputs, type Outputs } from "../project/state";
 
 /** Tempest's own environment "full", without object storage. */
 const FULL = "^(?!tempest\\.api\\.object_storage)(?!.*\\[.*\\bslow\\b.*\\])";

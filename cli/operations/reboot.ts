@@ -1,9 +1,9 @@
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../components/config";
 import { onHost } from "../../components/access/ssh";
 import { eventually, Final, type Json, OpenStack } from "../../components/access/openstack";
-import { stackOutputs } from "../project/stack";
 import { cloudHealth, type Health, healthWithin, problems } from "../../components/guards/health";
 import { plural } from "../../components/core/text";
+import { stackOutputs } from "../project/state";
 
 /** Reboot hosts one at a time, without an outage: servers move away first, and the next host waits until all is healthy. */
 

@@ -3,8 +3,8 @@ import { hasCompute, servicesIn, SERVICES } from "../../components/services";
 import { type Cloud, hostsWith } from "../../components/config";
 import { type Named, SMALLEST } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
-import type { Outputs } from "../project/stack";
 import { scriptPath } from "../../components/core/paths";
+import { type Outputs } from "../project/state";
 
 /** What tempest has to know of every cloud. */
 export const COMMON = scriptPath("tempest/tempest.conf");

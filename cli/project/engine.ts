@@ -5,10 +5,10 @@ import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { CommandError, LocalWorkspace, Stack, StackNotFoundError } from "@pulumi/pulumi/automation";
 import { type KnownHost, knownHosts } from "../../components/guards/host-life";
-import { PROJECT, pulumi } from "./stack";
 import { Problem } from "../program";
 import type { Progress } from "../progress";
-import { ROOT } from "../../components/core/paths";
+import { ROOT, NAMESPACE } from "../../components/core/paths";
+import { pulumi } from "./pulumi";
 
 /** Pulumi's engine on a stack, by its Automation API. */
 
@@ -85,7 +85,7 @@ function backendPath(...parts: readonly string[]): string | undefined {
 
 /** Whether there are locks that were taken on this machine, and none of the processes that took them lives. */
 async function wasKilled(stack: string): Promise<boolean> {
-  const folder = backendPath("locks/organization", PROJECT, stack);
+  const folder = backendPath("locks/organization", NAMESPACE, stack);
   // On a busy machine a process that was killed takes seconds to be gone.
   const end = Date.now() + 15_000;
   for (;;) {
@@ -124,7 +124,7 @@ function lives(pid: number): boolean {
  * set aside. One that is killed while it notes a file's attributes leaves an empty note, with which nothing can be read.
  */
 function restoreState(stack: string): void {
-  const file = backendPath("stacks", PROJECT, `${stack}.json`)!;
+  const file = backendPath("stacks", NAMESPACE, `${stack}.json`)!;
   for (const note of [`${file}.attrs`, `${file}.bak.attrs`])
     if (fs.existsSync(note) && fs.statSync(note).size === 0) fs.rmSync(note);
   if (fs.existsSync(file) || !fs.existsSync(`${file}.bak`)) return;

@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { collect, type Outcome } from "../../components/core/process";
+import { spawnSync } from "node:child_process";
+import { ROOT } from "../../components/core/paths";
 
 /** Runs Pulumi, also in a temporary project, for previews that must not touch the real state. */
 
@@ -50,4 +52,22 @@ export function runPulumi(
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     throw new Error(`expected ${program!} on the PATH, got none. Fix: eval "$(tools/env)"`);
   });
+}
+
+/** What a pulumi command prints; what it complains of goes to this process's own errors. */
+export function pulumi(args: readonly string[], input = ""): string {
+  const { status, stdout, error } = spawnSync("pulumi", args, {
+    cwd: ROOT,
+    encoding: "utf8",
+    input,
+    // A state has some megabytes.
+    maxBuffer: 1 << 28,
+    stdio: ["pipe", "pipe", "inherit"],
+  });
+  if (error) throw error;
+  if (status !== 0)
+    throw new Error(
+      `pulumi ${args[0]} failed: see the error above. Fix: if the stack is new, run ./cloud up`,
+    );
+  return stdout;
 }

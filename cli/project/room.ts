@@ -5,8 +5,8 @@ import { parse, stringify } from "yaml";
 import { linkProject, ownEnvironment, runPulumi } from "./pulumi";
 import { failure, type Inputs, parsePlan } from "../../plan/plan";
 import type { Outcome } from "../../components/core/process";
-import { PROJECT } from "./stack";
 import type { Planned } from "../../plan/report/compare";
+import { NAMESPACE } from "../../components/core/paths";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
@@ -67,7 +67,15 @@ export class Room {
   async configure(text: string): Promise<void> {
     fs.writeFileSync(this.stackFile, `${text}encryptionsalt: ${this.salt}\n`);
     // It is no secret, so it may be an argument.
-    await this.pulumi("config", "set", "--stack", this.stack, "--secret", `${PROJECT}:seed`, SEED);
+    await this.pulumi(
+      "config",
+      "set",
+      "--stack",
+      this.stack,
+      "--secret",
+      `${NAMESPACE}:seed`,
+      SEED,
+    );
   }
 
   /** @throws Error with what the engine said, if the program refuses. */

@@ -3,11 +3,11 @@ import * as path from "node:path";
 import { stringify } from "yaml";
 import { hasCompute } from "../services";
 import type { Cloud, SshAccess } from "../config";
-import { type Outputs, stackOutputs } from "../../cli/project/stack";
 import { dashboardUrl } from "../../cli/operations/tempest-conf";
 import { quoted } from "../core/text";
 import { topologySvg } from "./topology";
 import { cloudFolder } from "../core/paths";
+import { stackOutputs, type Outputs } from "../../cli/project/state";
 
 const ONLY_OWNER = 0o600;
 const SSH_PORT = 22;

@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { networkNames, roles, secretOptions, Settings } from "./schema";
+import type { z } from "zod";
+import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 
 /** What the rest of the program knows about a stack's configuration. */
 
@@ -141,3 +142,16 @@ export interface Names {
   readonly project: string;
   readonly stack: string;
 }
+
+/** A stack's secret options, in clear text. */
+export interface StackSecrets {
+  readonly seed?: string;
+  readonly sshPrivateKey?: string;
+  readonly tlsPrivateKey?: string;
+  readonly secrets?: Readonly<Record<string, string>>;
+}
+
+/** The options of docs/options.md, as arguments. Secrets stay in the stack file, where Pulumi encrypts them. */
+export type CloudOptions = DeepReadonly<
+  Omit<z.input<typeof configSchema>, (typeof secretOptions)[number]>
+>;

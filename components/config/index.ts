@@ -1,11 +1,20 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Cloud, HostConfig, Names, Role, SecretInputs } from "./cloud";
+import type {
+  CloudOptions,
+  StackSecrets,
+  Cloud,
+  HostConfig,
+  Names,
+  Role,
+  SecretInputs,
+} from "./cloud";
 import { ConfigError, exposed, setSecret, setSeed } from "./errors";
 import { once } from "./once";
 import { parseSource } from "./parse";
 import { isSecretOption, secretOptions } from "./schema";
 import { bmcSecret } from "./secret-names";
-import { clearParts, ownOptions, withFiles } from "./source";
+import { clearParts, ownOptions, type Source, withFiles } from "./source";
+import { NAMESPACE, ROOT } from "../core/paths";
 
 /**
  * The only door to configuration: nothing else reads `pulumi.Config`.
@@ -73,10 +82,10 @@ function givenPasswords(cloud: Pick<Cloud, "backend" | "hosts">): readonly strin
  *
  * @throws ConfigError listing every mistake; that of a missing password only where this is no preview.
  */
-export function loadCloud(): Cloud {
+export function loadCloud(args?: CloudOptions): Cloud {
   const names = currentNames();
   const raw = readStack(names);
-  const cloud = parseSource(withFiles(raw), names);
+  const cloud = parseSource(loadSource(args), names);
   // Pulumi decrypts before it hands over, so only this tells an encrypted value from one in clear text.
   const inClear = secretOptions
     .filter((key) => !isStoredAsSecret(`${names.project}:${key}`))
@@ -118,8 +127,19 @@ export function loadSecretInputs(): SecretInputs {
   };
 }
 
+/** The options as they were given: by the program's arguments, or else by the stack file. */
+export function loadSource(args?: CloudOptions): Source {
+  return withFiles({ ...readStack(currentNames()), ...args }, ROOT);
+}
+
+/** The secret options in clear text, for the guards that log in to hosts. */
+export function loadStackSecrets(): StackSecrets {
+  const options = Object.entries(readStack(currentNames()));
+  return Object.fromEntries(options.filter(([name]) => isSecretOption(name)));
+}
+
 function currentNames(): Names {
-  return { project: pulumi.getProject(), stack: pulumi.getStack() };
+  return { project: NAMESPACE, stack: pulumi.getStack() };
 }
 
 /**

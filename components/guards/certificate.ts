@@ -1,7 +1,9 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { type Cloud, ConfigError } from "../config";
+import { type Cloud, ConfigError, type StackSecrets } from "../config";
 import { tlsKey } from "../secrets";
-import { PROJECT, stackCloud, stackSecrets, type StackSecrets } from "../../cli/project/stack";
+import { stackCloud } from "../../cli/project/stack";
+import { NAMESPACE } from "../core/paths";
+import { stackSecrets } from "../../cli/project/state";
 
 /** The key of the public VIP's certificate: the one that is set, or that of the seed; undefined without a seed. */
 export function certificateKey(
@@ -17,7 +19,7 @@ export function certificateKey(
 export function checkPair(cloud: Cloud, key: string | undefined): void {
   if (cloud.tls === undefined || key === undefined) return;
   const error = (path: string, what: string, fix: string): ConfigError =>
-    new ConfigError({ project: PROJECT, stack: cloud.stack }, [{ path, what, fix }]);
+    new ConfigError({ project: NAMESPACE, stack: cloud.stack }, [{ path, what, fix }]);
   let privateKey: KeyObject;
   try {
     privateKey = createPrivateKey(key);

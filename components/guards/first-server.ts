@@ -5,8 +5,9 @@ import type { Cloud } from "../config";
 import { SMALLEST, withGuests } from "../access/guests";
 import { OpenStack } from "../access/openstack";
 import { program } from "../../tools/program";
-import { stackCloud, stackOutputs } from "../../cli/project/stack";
+import { stackCloud } from "../../cli/project/stack";
 import { cloudFolder } from "../core/paths";
+import { stackOutputs } from "../../cli/project/state";
 
 /**
  * Boot two servers, reach them by ping and ssh at their floating addresses, write to a volume in the first, read it in the

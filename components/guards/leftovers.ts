@@ -3,8 +3,10 @@ import * as path from "node:path";
 import { keystoneUrl } from "../openstack/oslo";
 import { plainSecrets } from "../secrets";
 import { eventually, type Json, OpenStack } from "../access/openstack";
-import { pulumi, stackCloud, stackSecrets } from "../../cli/project/stack";
+import { stackCloud } from "../../cli/project/stack";
 import { cloudFolder } from "../core/paths";
+import { pulumi } from "../../cli/project/pulumi";
+import { stackSecrets } from "../../cli/project/state";
 
 /**
  * What an `up` that failed or was killed leaves unfinished. The next one repeats steps, and removes what was made in the cloud without a

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { remember } from "../../components/config/once";
 import type { Inputs, Plan, PlanStep, ResourceState } from "../plan";
-import { pulumi } from "../../cli/project/stack";
+import { pulumi } from "../../cli/project/pulumi";
 
 /** What a program makes in an empty stack. */
 export interface Planned {

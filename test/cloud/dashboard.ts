@@ -4,9 +4,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import puppeteer, { type Browser, type CookieData, type Page } from "puppeteer-core";
 import { program } from "../../tools/program";
-import { stackCloud, stackOutputs } from "../../cli/project/stack";
+import { stackCloud } from "../../cli/project/stack";
 import { dashboardUrl } from "../../cli/operations/tempest-conf";
 import { cloudFolder } from "../../components/core/paths";
+import { stackOutputs } from "../../cli/project/state";
 
 /**
  * test/cloud/dashboard.ts INSTANCE [PICTURE]: log in to Horizon as admin with a real browser, see an instance in its list, log

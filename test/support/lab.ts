@@ -7,8 +7,9 @@ import { eventually, type OpenStack, tokenRequest } from "../../components/acces
 import { onHost } from "../../components/access/ssh";
 import { collect } from "../../components/core/process";
 import { healthWithin, problems } from "../../components/guards/health";
-import { type Outputs, stackCloud, stackOutputs } from "../../cli/project/stack";
+import { stackCloud } from "../../cli/project/stack";
 import { ROOT } from "../../components/core/paths";
+import { stackOutputs, type Outputs } from "../../cli/project/state";
 
 /** A deployed lab for benches and tests: its hosts, their power, and clients that send requests all the time. */
 

@@ -4,28 +4,25 @@ import {
   presentHosts,
   refuseMissingPasswords,
   type Source,
+  type StackSecrets,
 } from "../../config";
 import { placeOf } from "../../config/errors";
 import { plainSecrets, sshKeyPair } from "../../secrets";
 import { type Access, gather } from "./gather";
 import { type Finding, judge, type KeyOf } from "./judge";
 import { knownHosts } from "../host-life";
-import {
-  PROJECT,
-  type StackSecrets,
-  stackSecrets,
-  stackSource,
-  stackState,
-} from "../../../cli/project/stack";
+import { stackSource } from "../../../cli/project/stack";
 import { columns, plural } from "../../core/text";
+import { NAMESPACE } from "../../core/paths";
+import { stackSecrets, stackState } from "../../../cli/project/state";
 
 /** Look at all hosts at once for what would stop a deployment, changing nothing. */
 export async function precheck(stack: string): Promise<Finding[]> {
   const source = stackSource(stack);
-  const whole = parseSource(source, { project: PROJECT, stack });
+  const whole = parseSource(source, { project: NAMESPACE, stack });
   const cloud = { ...whole, hosts: presentHosts(whole.hosts) };
   const secrets = stackSecrets(stack);
-  refuseMissingPasswords({ project: PROJECT, stack }, cloud, secrets.secrets);
+  refuseMissingPasswords({ project: NAMESPACE, stack }, cloud, secrets.secrets);
   return judge(
     cloud,
     await gather(cloud, access(cloud, secrets)),
@@ -65,7 +62,7 @@ export function keyOf({ raw, file }: Source): KeyOf {
   const places = new Map(written.map(({ name }, i) => [name, i]));
   return (option) => {
     const path = option.replace(/(?<=^hosts\[)[^\]]+/, (name) => String(places.get(name) ?? name));
-    return placeOf({ path }, PROJECT, file);
+    return placeOf({ path }, NAMESPACE, file);
   };
 }
 
