@@ -1,5 +1,5 @@
 import { setSecret, setSeed } from "../components/config/errors";
-import { jsonSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
+import { acceptedSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
 
 /** config.schema.json, the schema of a stack file (`Pulumi.<stack>.yaml`). Editors read it by the first line of that file. */
 
@@ -12,7 +12,7 @@ const secure: JsonSchema = {
 };
 
 export function stackFileSchema(project: string): string {
-  const { properties = {}, required = [] } = jsonSchema();
+  const { properties = {}, required = [] } = acceptedSchema();
   const { seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
   const names = { project, stack: "STACK" };
   const privateKey = (name: string, option?: JsonSchema): JsonSchema => ({

@@ -1,6 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
 import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
+import type { Former } from "./former";
 
 /** What the rest of the program knows about a stack's configuration. */
 
@@ -101,6 +102,8 @@ type PlainOptions = Omit<
 export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly project: string;
   readonly stack: string;
+  /** Deprecated options that the stack sets. */
+  readonly former: Former;
   readonly networks: Readonly<Record<NetworkName, Network>>;
   /** Undefined: in clear. */
   readonly tls?: TlsOptions;

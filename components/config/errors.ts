@@ -23,14 +23,17 @@ export class ConfigError extends pulumi.RunError {
 
   /** @param file Where `hosts` and the options of `inventory` are written, if not in the stack's file. */
   constructor(names: Names, mistakes: readonly Mistake[], file?: string) {
-    const lines = mistakes.map(
-      (mistake) => `${placeOf(mistake, names.project, file)}: ${mistake.what}. Fix: ${mistake.fix}`,
-    );
+    const lines = mistakes.map((mistake) => lineOf(mistake, names, file));
     const count = mistakes.length === 1 ? "an error" : `${mistakes.length} errors`;
     super([`the configuration of stack ${names.stack} has ${count}:`, ...lines].join("\n"));
     this.name = "ConfigError";
     this.lines = lines;
   }
+}
+
+/** A mistake or a warning as one line. */
+export function lineOf(mistake: Mistake, names: Names, file?: string): string {
+  return `${placeOf(mistake, names.project, file)}: ${mistake.what}. Fix: ${mistake.fix}`;
 }
 
 /** The key as a person finds it: `openstack-ha:vips.public`, or `inventory/production.yaml: hosts[1].id`. */
@@ -75,6 +78,9 @@ export function formatPath(path: readonly PropertyKey[]): string {
   return path.reduce<string>((text, part) => {
     if (typeof part === "number") {
       return `${text}[${part}]`;
+    }
+    if (String(part).includes(".")) {
+      return `${text}[${JSON.stringify(part)}]`;
     }
     return text === "" ? String(part) : `${text}.${String(part)}`;
   }, "");

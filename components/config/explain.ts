@@ -162,7 +162,9 @@ function flow(value: unknown): string {
 }
 
 function keysOf(node: JsonSchema | undefined): string[] {
-  return Object.keys(node?.properties ?? {});
+  return Object.entries(node?.properties ?? {}).flatMap(([name, { deprecated }]) =>
+    deprecated ? [] : [name],
+  );
 }
 
 function schemaAt(schema: JsonSchema, path: readonly PropertyKey[]): JsonSchema | undefined {

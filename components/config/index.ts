@@ -10,7 +10,7 @@ import type {
 } from "./cloud";
 import { ConfigError, exposed, setSecret, setSeed } from "./errors";
 import { once } from "./once";
-import { parseSource } from "./parse";
+import { resolveSource } from "./parse";
 import { isSecretOption, secretOptions } from "./schema";
 import { bmcSecret } from "./secret-names";
 import { clearParts, ownOptions, type Source, withFiles } from "./source";
@@ -25,7 +25,7 @@ import { NAMESPACE, ROOT } from "../core/paths";
 
 export type * from "./cloud";
 export { ConfigError, exposed } from "./errors";
-export { parseSource } from "./parse";
+export { parseSource, resolveSource } from "./parse";
 export { clearParts, ownOptions, type Source, withFiles } from "./source";
 export { isSecretOption, networkNames, secretOptions } from "./schema";
 
@@ -85,7 +85,7 @@ function givenPasswords(cloud: Pick<Cloud, "backend" | "hosts">): readonly strin
 export function loadCloud(args?: CloudOptions): Cloud {
   const names = currentNames();
   const raw = readStack(names);
-  const cloud = parseSource(loadSource(args), names);
+  const { cloud, warnings } = resolveSource(loadSource(args), names);
   // Pulumi decrypts before it hands over, so only this tells an encrypted value from one in clear text.
   const inClear = secretOptions
     .filter((key) => !isStoredAsSecret(`${names.project}:${key}`))
@@ -95,8 +95,15 @@ export function loadCloud(args?: CloudOptions): Cloud {
   if (!pulumi.runtime.isDryRun()) {
     refuseMissingPasswords(names, cloud, raw.secrets as Record<string, string> | undefined);
   }
+  for (const warning of warnings.filter((each) => !warned.has(each))) {
+    warned.add(warning);
+    void pulumi.log.warn(warning);
+  }
   return cloud;
 }
+
+/** A program may load its cloud more than once. */
+const warned = new Set<string>();
 
 /**
  * Reads the secret part of the stack's configuration; for components/secrets/index.ts.

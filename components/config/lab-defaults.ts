@@ -1,3 +1,5 @@
+import { isMap, valueAt } from "./tree";
+
 /**
  * What a lab sets differently from real servers, and why. All other defaults are in schema.ts and hold everywhere. An option in
  * the stack file wins over both.
@@ -48,7 +50,11 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
 export function withLabDefaults(options: unknown): unknown {
   if (!isMap(options) || (options.backend ?? "lab") !== "lab") return options;
   const filled = { ...options };
-  for (const [option, value] of Object.entries(LAB_DEFAULTS)) {
+  const defaults = { ...LAB_DEFAULTS };
+  // Older stack files spell out this former default, for which the lab's grace is too short.
+  const heartbeat = valueAt(options, ["ceph", "heartbeatSeconds"]);
+  if (heartbeat === 2) defaults["ceph.heartbeatGraceSeconds"] = 3 * heartbeat;
+  for (const [option, value] of Object.entries(defaults)) {
     const [block, name] = option.split(".") as [string, string];
     const given = filled[block] ?? {};
     if (isMap(given) && given[name] === undefined) filled[block] = { ...given, [name]: value };
@@ -59,8 +65,4 @@ export function withLabDefaults(options: unknown): unknown {
 /** For an option's description; empty where a lab sets nothing else. */
 export function inTheLab(option: string): string {
   return option in LAB_DEFAULTS ? ` In the lab ${LAB_DEFAULTS[option]!}.` : "";
-}
-
-export function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,15 +1,15 @@
 import type { z } from "zod";
 import type { Bmc, Cloud, HostConfig, Names, Network, NetworkName, TlsOptions } from "./cloud";
-import { ConfigError } from "./errors";
+import { ConfigError, lineOf } from "./errors";
 import { explain } from "./explain";
-import { isMap, withLabDefaults } from "./lab-defaults";
+import { withLabDefaults } from "./lab-defaults";
 import { libvirtOptions } from "./libvirt";
 import { formatAddress, parseAddress, parseCidr, upperHalf } from "./network";
 import {
+  acceptedSchema,
   configSchema,
   hostSchema,
   isSecretOption,
-  jsonSchema,
   networkNames,
   roles,
   type secretOptions,
@@ -19,36 +19,58 @@ import {
 import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
 import { type Source, UNREADABLE } from "./source";
+import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
+import { hasCompute } from "./inventory";
+import { isMap } from "./tree";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
+
+export interface Resolved {
+  readonly cloud: Cloud;
+  /** What works, but should be changed: one line each. */
+  readonly warnings: readonly string[];
+}
 
 /**
  * Checks a configuration and fills in what it leaves out. Pure.
  *
  * @throws ConfigError listing every mistake.
  */
-export function parseSource(
+export function resolveSource(
   { raw: given, file, texts = {}, mistakes: earlier }: Source,
   names: Names,
-): Cloud {
+): Resolved {
   if (earlier.some(({ path }) => path === UNREADABLE)) {
     throw new ConfigError(names, earlier);
   }
-  const raw = withLabDefaults(given);
+  const { current, former, issues } = splitFormer(given);
+  const raw = withLabDefaults(current);
   const result = configSchema.safeParse(raw, { reportInput: true });
+  issues.unshift(...(result.error?.issues ?? []));
+  const rules = checkSemantics({ ...soundParts(raw), former, texts });
   const mistakes = [
     ...earlier,
-    ...(result.success ? [] : explain(result.error.issues, jsonSchema())),
-    ...checkSemantics({ ...soundParts(raw), texts }),
+    ...(issues.length > 0 ? explain(issues, acceptedSchema()) : []),
+    ...rules.mistakes,
   ];
   if (!result.success || mistakes.length > 0) {
     throw new ConfigError(names, mistakes, file);
   }
-  return deepFreeze(complete(result.data, texts, names));
+  return {
+    cloud: deepFreeze(complete(result.data, former, texts, names)),
+    warnings: [...formerWarnings(given), ...rules.warnings].map((each) =>
+      lineOf(each, names, file),
+    ),
+  };
+}
+
+/** The same without the warnings. */
+export function parseSource(source: Source, names: Names): Cloud {
+  return resolveSource(source, names).cloud;
 }
 
 /** What is sound in form, so that the rules can be checked although something else is not. */
-function soundParts(raw: unknown): Omit<Candidate, "texts"> {
+function soundParts(raw: unknown): Omit<Candidate, "former" | "texts"> {
   const given: Record<string, unknown> = isMap(raw) ? raw : {};
   const settings: Record<string, unknown> = {};
   for (const [name, schema] of Object.entries(configSchema.shape)) {
@@ -100,6 +122,7 @@ function soundValue(schema: z.ZodType, value: unknown): unknown {
 
 function complete(
   settings: Settings,
+  former: Former,
   texts: Readonly<Record<string, string>>,
   names: Names,
 ): Cloud {
@@ -109,6 +132,8 @@ function complete(
     ...withoutSecrets(settings),
     project: names.project,
     stack: names.stack,
+    former,
+    config: withSuccessors(settings.config, former, hasCompute(settings.hosts)),
     networks: byNetwork((name) => network(name, settings)),
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
     hosts: settings.hosts

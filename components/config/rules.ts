@@ -1,5 +1,6 @@
 import { parseAddress } from "./network";
 import type { HostSettings, Settings } from "./schema";
+import type { Former } from "./former";
 
 /**
  * What rules are checked on: only what the schema found sound, so that one mistake is not reported twice.
@@ -7,6 +8,7 @@ import type { HostSettings, Settings } from "./schema";
 export interface Candidate {
   /** Top-level options without a mistake of form; `hosts` is apart. */
   readonly settings: Partial<Omit<Settings, "hosts">>;
+  readonly former: Former;
   /** Hosts without a mistake of form. */
   readonly hosts: readonly PlacedHost[];
   /** Name and id of every host, each where it is sound by itself: a wrong role does not hide a doubled id. */

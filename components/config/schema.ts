@@ -1,6 +1,8 @@
 import { z } from "zod";
 import { inTheLab } from "./lab-defaults";
 import { optionalServices } from "./secret-names";
+import { FORMER_OPTIONS } from "./former";
+import { address, flag, haproxyDuration, integer, label, text } from "./primitives";
 
 /**
  * Every option there is: its type, range, default, and where the number comes from. A default is for real servers;
@@ -19,41 +21,6 @@ export const secretOptions = ["seed", "secrets", "sshPrivateKey", "tlsPrivateKey
 export function isSecretOption(name: string): boolean {
   return (secretOptions as readonly string[]).includes(name);
 }
-
-/** What follows a check would only say the same in other words. */
-const ABORT = { abort: true } as const;
-
-/** Text of one form. The message reads `"<value>" <what>; <fix>`. */
-function text(pattern: RegExp, what: string, fix: string) {
-  return z
-    .string()
-    .regex(pattern, { error: ({ input }) => `${JSON.stringify(input)} ${what}; ${fix}`, ...ABORT });
-}
-
-function integer(minimum: number, maximum: number): z.ZodInt;
-function integer(minimum: number, maximum: number, fallback: number): z.ZodDefault<z.ZodInt>;
-function integer(minimum: number, maximum: number, fallback?: number) {
-  const number = z.int().min(minimum, ABORT).max(maximum, ABORT);
-  return fallback === undefined ? number : number.default(fallback);
-}
-
-const flag = (fallback: boolean) => z.boolean().default(fallback);
-
-const address = z.string().meta({ examples: ["10.77.0.10"] });
-
-const label = (what: string, dots = false) =>
-  text(
-    dots ? /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/ : /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/,
-    `is not a valid ${what}`,
-    `use lower-case letters, digits and inner hyphens${dots ? " or dots" : ""}`,
-  );
-
-const haproxyDuration = (description: string) =>
-  text(
-    /^[1-9]\d*(?:ms|s|m|h)$/,
-    "is not a duration as HAProxy writes it",
-    "write a whole number with ms, s, m or h, such as 3s",
-  ).meta({ description, examples: ["3s"] });
 
 const privateKey = (description: string) =>
   z
@@ -479,7 +446,7 @@ const pacemaker = z
 
 const haproxy = z
   .strictObject({
-    interMs: integer(100, 2000, 500).describe(
+    interMs: integer(100, 60000, 500).describe(
       "Milliseconds between two health checks of the database. Default 500. Other services are checked every 2 s.",
     ),
     fall: integer(1, 10, 2).describe(
@@ -488,9 +455,11 @@ const haproxy = z
     rise: integer(1, 10, 2).describe(
       "Good checks in a row after which HAProxy uses it again. Default 2.",
     ),
-    serverTimeout: haproxyDuration(
-      "HAProxy closes a connection that is idle this long. Default 5m: attaching a volume can take minutes.",
-    ).default("5m"),
+    serverTimeout: haproxyDuration
+      .describe(
+        "HAProxy closes a connection that is idle this long. Default 5m: attaching a volume can take minutes.",
+      )
+      .default("5m"),
     maxconn: integer(100, 1000000, 10000).describe(
       "Connections at once, on each controller. Default 10000. Each public port can use a twentieth of them.",
     ),
@@ -867,6 +836,18 @@ export function jsonSchema(): JsonSchema {
         description: `${option.description ?? ""}${inTheLab(`${block}.${name}`)}`,
       });
     }
+  }
+  return schema;
+}
+
+/** The same with the former options, which are marked as deprecated. */
+export function acceptedSchema(): JsonSchema {
+  const schema = jsonSchema();
+  for (const { path, advice, schema: former } of FORMER_OPTIONS) {
+    const [block = "", name = ""] = path;
+    const option = z.toJSONSchema(former, { io: "input" });
+    const notes = { $schema: undefined, deprecated: true, description: `Deprecated: ${advice}.` };
+    Object.assign(schema.properties![block]!.properties!, { [name]: { ...option, ...notes } });
   }
   return schema;
 }

@@ -7,10 +7,14 @@ import { checkNames, type Candidate, type PlacedHost, type Report } from "./rule
 import { minimumSeedLength } from "./schema";
 import { checkTls } from "./tls";
 import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
+import { FORMER, withSuccessors } from "./former";
+import { checkFormer } from "./former-rules";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
-export function checkSemantics(candidate: Candidate): Mistake[] {
+export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
   const mistakes: Mistake[] = [];
+  const warnings: Mistake[] = [];
+  const warn: Report = (path, what, fix) => warnings.push({ path, what, fix });
   const report: Report = (path, what, fix) => mistakes.push({ path, what, fix });
 
   const cidrs = checkNetworks(candidate, report);
@@ -24,11 +28,13 @@ export function checkSemantics(candidate: Candidate): Mistake[] {
   checkLibvirt(candidate, report);
   checkStore(candidate, report);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
-  checkConnections(candidate, report);
+  checkConnections(candidate, report, warn);
+  checkHeartbeats(candidate, warn);
   checkPasswordHashes(candidate, report);
   checkTls(candidate, report);
   checkSecrets(candidate, report);
-  return mistakes;
+  checkFormer(candidate, report);
+  return { mistakes, warnings };
 }
 
 /** Names, ids and roles; gives the places of the hosts whose id is another's. */
@@ -228,6 +234,8 @@ function checkStore({ settings: { ceph }, hosts, allHosts }: Candidate, report: 
 
 /** Connections kept for replication, the health check and a person in trouble. */
 const SPARE_CONNECTIONS = 20;
+/** The former default of `database.poolOverflow`. Stacks were sized for it, so a shortage beyond it is only a warning. */
+const USUAL_OVERFLOW = 10;
 
 /** Processes on each controller that keep a pool of connections, besides those of APIs and of optional services. */
 const DAEMONS = 9;
@@ -235,15 +243,18 @@ const DAEMONS = 9;
 const API_POOLS = 4 + 2 * 3;
 
 /** All services write through one member of the database: it has to take all their connections. */
-function checkConnections({ settings, hosts, allHosts }: Candidate, report: Report): void {
+function checkConnections(
+  { settings, hosts, allHosts }: Candidate,
+  report: Report,
+  warn: Report,
+): void {
   const { database, galera, horizon, keystone, services, workers } = settings;
   if (!database || !galera || !horizon || !keystone || !services || !workers || !allHosts) {
     return;
   }
   const controllers = hosts.filter(({ roles }) => roles.includes("controller")).length;
   const whole = hasCompute(hosts);
-  const pool = database.poolSize + database.poolOverflow;
-  const each =
+  const connections = (pool: number): number =>
     keystone.processes * Math.min(keystone.threads, pool) +
     // Daemons work on few things at once: what they keep open is the pool without its overflow.
     (whole
@@ -252,13 +263,33 @@ function checkConnections({ settings, hosts, allHosts }: Candidate, report: Repo
         // Django opens one for each request and closes it after.
         horizon.processes * horizon.threads
       : 0);
+  const each = connections(database.poolSize + database.poolOverflow);
+  const usual = connections(database.poolSize + Math.min(database.poolOverflow, USUAL_OVERFLOW));
   const needed = controllers * each + SPARE_CONNECTIONS;
   if (needed > galera.maxConnections) {
-    report(
+    (controllers * usual + SPARE_CONNECTIONS > galera.maxConnections ? report : warn)(
       "galera.maxConnections",
       `${galera.maxConnections} is too few for ${controllers} controllers whose services keep up to ${each} connections each`,
       `use ${needed} or more`,
     );
+  }
+}
+
+/** Two of Nova's heartbeats may be late or lost before a service counts as down. The defaults are Nova's own. */
+function checkHeartbeats({ settings: { config = {} }, former }: Candidate, warn: Report): void {
+  const all = withSuccessors(config, former, true);
+  for (const file of Object.keys(all).filter((name) => /(?:^|\/)nova\.conf$/.test(name))) {
+    const { report_interval: interval = 10, service_down_time: down = 60 } = {
+      ...all["nova.conf"]?.DEFAULT,
+      ...all[file]?.DEFAULT,
+    };
+    if (Number(down) >= 3 * Number(interval)) continue;
+    warn(
+      `config["${file}"].DEFAULT.service_down_time`,
+      `${down} is less than three times report_interval ${interval}, so a busy service can count as down`,
+      `use ${3 * Number(interval)} or more, or a shorter interval`,
+    );
+    return;
   }
 }
 
@@ -290,6 +321,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
   const hostNames = new Set(names);
   const rotatable = rotatableNames(names);
   for (const name of Object.keys(secretVersions).sort()) {
+    if (`secretVersions.${name}` in FORMER) continue;
     if (name === "keystone-fernet") {
       report(
         `secretVersions.${name}`,

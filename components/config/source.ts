@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { parse } from "yaml";
 import type { Names } from "./cloud";
 import { ConfigError, didYouMean, type Mistake } from "./errors";
-import { isMap } from "./lab-defaults";
+import { isMap } from "./tree";
 
 /** The option to blame if the file with the hosts can't be read. */
 export const UNREADABLE = "inventory.file";

@@ -27,11 +27,14 @@ export function keystoneUrl(cloud: Cloud, vip: "internal" | "public"): string {
 }
 
 /** Seconds. A connection whose server died while it was opened would hang for ever. */
-export const DATABASE_TIMEOUT = 60;
+export function databaseTimeout({ former }: Cloud): number {
+  return former["database.timeoutSeconds"] ?? 60;
+}
 
 /** A database behind the internal VIP, whose account has the service's name. */
 function databaseUrl(cloud: Cloud, account: string, name = account): string {
-  return `mysql+pymysql://${account}:${secret(`${account}-db`)}@${cloud.vips.internal}/${name}?charset=utf8mb4&read_timeout=${DATABASE_TIMEOUT}&write_timeout=${DATABASE_TIMEOUT}`;
+  const timeout = databaseTimeout(cloud);
+  return `mysql+pymysql://${account}:${secret(`${account}-db`)}@${cloud.vips.internal}/${name}?charset=utf8mb4&read_timeout=${timeout}&write_timeout=${timeout}`;
 }
 
 export function databaseSection(cloud: Cloud, account: string, name = account): Section {
@@ -39,11 +42,16 @@ export function databaseSection(cloud: Cloud, account: string, name = account): 
   return {
     connection: databaseUrl(cloud, account, name),
     // HAProxy closes a connection that was idle for an hour.
-    connection_recycle_time: 600,
+    connection_recycle_time: cloud.former["database.recycleSeconds"] ?? 600,
     max_overflow: database.poolOverflow,
     max_pool_size: database.poolSize,
     max_retries: -1,
   };
+}
+
+/** Seconds. */
+function cacheTimeout({ former }: Cloud): number {
+  return (former["memcached.socketTimeoutMs"] ?? 200) / 1000;
 }
 
 export function cacheSection(cloud: Cloud): Section {
@@ -52,9 +60,9 @@ export function cacheSection(cloud: Cloud): Section {
     backend: "oslo_cache.memcache_pool",
     enabled: true,
     // After a short loss of the network all count as dead, and Keystone is several times slower without a cache.
-    memcache_dead_retry: 3,
+    memcache_dead_retry: cloud.former["memcached.deadRetrySeconds"] ?? 3,
     memcache_servers: memcachedServers(cloud),
-    memcache_socket_timeout: 0.2,
+    memcache_socket_timeout: cacheTimeout(cloud),
   };
 }
 
@@ -77,9 +85,9 @@ export function authtokenSection(cloud: Cloud, account: string): Section {
   return {
     ...accountSection(cloud, account),
     interface: "internal",
-    memcache_pool_dead_retry: 3,
+    memcache_pool_dead_retry: cloud.former["memcached.deadRetrySeconds"] ?? 3,
     // keystonemiddleware takes whole seconds.
-    memcache_pool_socket_timeout: 1,
+    memcache_pool_socket_timeout: Math.max(1, Math.round(cacheTimeout(cloud))),
     memcached_servers: LOCAL_MEMCACHED,
     service_token_roles: "service",
     service_token_roles_required: true,

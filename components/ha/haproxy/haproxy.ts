@@ -96,12 +96,12 @@ function haproxyFiles({ cloud, services }: Target): ServiceFiles {
 
 /** haproxy.cfg: one `listen` section a frontend of the catalogue. */
 function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
-  const { haproxy } = cloud;
+  const { former, haproxy } = cloud;
   const sections = services.flatMap((service) =>
     (service.frontends ?? []).flatMap((frontend) => [
       listen(cloud, service, frontend),
       ...(frontend.singleWriter
-        ? serversOf(cloud, service).map((server) => relay(frontend, server))
+        ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
         : []),
     ]),
   );
@@ -123,10 +123,10 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
       "option dontlognull",
       "option redispatch 1",
       "retries 3",
-      "timeout check 3s",
-      `timeout client ${haproxy.serverTimeout}`,
+      `timeout check ${former["haproxy.checkTimeout"] ?? "3s"}`,
+      `timeout client ${former["haproxy.clientTimeout"] ?? haproxy.serverTimeout}`,
       // Short, so that a request meets the next server quickly.
-      "timeout connect 1s",
+      `timeout connect ${former["haproxy.connectTimeout"] ?? "1s"}`,
       "timeout http-request 10s",
       "timeout queue 1m",
       `timeout server ${haproxy.serverTimeout}`,
@@ -139,7 +139,10 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
 
 function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
   // Every 500 ms the checks took most of a core at rest.
-  const pace = frontend.costlyCheck ? "inter 10000ms downinter 2000ms" : "inter 2000ms";
+  const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
+  const pace = frontend.costlyCheck
+    ? `inter ${5 * inter}ms downinter ${inter}ms`
+    : `inter ${inter}ms`;
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;
   return section(`listen ${frontend.name}`, [
@@ -148,16 +151,19 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
     ...(cloud.tls && frontend.vips.includes("public") ? tellOfTls(cloud, frontend) : []),
     // A pool's connections idle until they are needed; images and consoles take their time.
     ...(frontend.singleWriter || frontend.patient
-      ? ["timeout client 1h", "timeout server 1h"]
+      ? [
+          `timeout client ${longTimeout(cloud, frontend)}`,
+          `timeout server ${longTimeout(cloud, frontend)}`,
+        ]
       : []),
-    ...(frontend.patient ? ["timeout tunnel 1h"] : []),
+    ...(frontend.patient ? [`timeout tunnel ${longTimeout(cloud, frontend)}`] : []),
     ...(frontend.mode === "http"
       ? [
           "option forwardfor",
           "option httplog",
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
-          "timeout check 10s",
+          `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? "10s"}`,
           // If a server disconnects before it answers, repeat safe requests on another one.
           "http-request disable-l7-retry unless METH_GET",
           "retry-on conn-failure empty-response",
@@ -196,18 +202,22 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
 
 /**
  * Between HAProxy and one server. If a server dies, HAProxy 3.0 doesn't end the connections that were just being opened, and their
- * clients would wait for DATABASE_TIMEOUT. A connection to a socket is open at once.
+ * clients would wait for `databaseTimeout`. A connection to a socket is open at once.
  */
-function relay(frontend: Frontend, { name, addresses }: HostConfig): string {
+function relay(cloud: Cloud, frontend: Frontend, { name, addresses }: HostConfig): string {
   return section(`listen ${frontend.name}-${name}`, [
     "mode tcp",
     `bind ${relaySocket(frontend, name)} user haproxy mode 600`,
     "no log",
     "option srvtcpka",
-    "timeout client 1h",
-    "timeout server 1h",
+    `timeout client ${longTimeout(cloud, frontend)}`,
+    `timeout server ${longTimeout(cloud, frontend)}`,
     `server ${name} ${addresses.management}:${frontend.port}`,
   ]);
+}
+
+function longTimeout({ former }: Cloud, { singleWriter }: Frontend): string {
+  return former[singleWriter ? "haproxy.databaseTimeout" : "haproxy.patientTimeout"] ?? "1h";
 }
 
 const relaySocket = (frontend: Frontend, server: string): string =>

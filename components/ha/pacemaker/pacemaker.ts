@@ -104,7 +104,7 @@ export const pacemaker: Service = {
           resources: resourcesXml(cloud, peers),
           constraints: constraintsXml(cloud),
           "fencing-topology": topologyXml(cloud),
-          rsc_defaults: defaultsXml(),
+          rsc_defaults: defaultsXml(cloud),
         },
         script: "pacemaker/bootstrap.sh",
       }),
@@ -151,7 +151,7 @@ function corosyncConf(cloud: Cloud): string {
       "crypto_cipher: aes256",
       "crypto_hash: sha384",
       `token: ${cloud.corosync.token}`,
-      "token_coefficient: 0",
+      `token_coefficient: ${cloud.former["corosync.tokenCoefficient"] ?? 0}`,
     ]),
     `nodelist {\n${nodes.join("\n")}\n}`,
     block("quorum", ["provider: corosync_votequorum"]),
@@ -168,7 +168,7 @@ function block(name: string, content: readonly string[], indent = "    "): strin
 /** Options of the cluster as a whole. */
 function clusterOptions(cloud: Cloud): Record<string, string> {
   return {
-    "cluster-recheck-interval": "60s",
+    "cluster-recheck-interval": `${cloud.former["pacemaker.clusterRecheckSeconds"] ?? 60}s`,
     "dc-deadtime": `${cloud.pacemaker.dcDeadtimeSeconds}s`,
     // On a busy host Pacemaker would start one thing at a time, and a failover is when a host is busy.
     "load-threshold": "400%",
@@ -404,15 +404,15 @@ function constraintsXml(cloud: Cloud): string {
 }
 
 /** The <rsc_defaults> section. */
-function defaultsXml(): string {
+function defaultsXml({ former }: Cloud): string {
   return section("rsc_defaults", [
     `  <meta_attributes id="openstack-ha-defaults">
 ${nvpairs(
   "openstack-ha-defaults",
   // Resources stay where they run: moving a VIP back would break long connections.
   {
-    "failure-timeout": "60s",
-    "migration-threshold": 3,
+    "failure-timeout": `${former["pacemaker.failureTimeoutSeconds"] ?? 60}s`,
+    "migration-threshold": former["pacemaker.migrationThreshold"] ?? 3,
     "resource-stickiness": "INFINITY",
   },
   "    ",

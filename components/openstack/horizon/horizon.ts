@@ -4,7 +4,7 @@ import type { Host } from "../../hosts/host";
 import { lines, secret } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { schemaStage } from "../api";
-import { apiHosts, apisOnly, DATABASE_TIMEOUT, keystoneUrl } from "../oslo";
+import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
 
 const PORT = 80;
 const PANELS = "/usr/lib/python3/dist-packages/openstack_dashboard/local/enabled";
@@ -106,6 +106,7 @@ function horizonFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFiles
 
 /** Django's settings: only what differs from Debian's. */
 function settings(cloud: Cloud): string {
+  const timeout = databaseTimeout(cloud);
   const { tls } = cloud;
   return lines(
     "import os",
@@ -123,7 +124,7 @@ function settings(cloud: Cloud): string {
     '        "ENGINE": "django.db.backends.mysql",',
     `        "HOST": "${cloud.vips.internal}",`,
     '        "NAME": "horizon",',
-    `        "OPTIONS": {"connect_timeout": ${DATABASE_TIMEOUT}, "read_timeout": ${DATABASE_TIMEOUT}, "write_timeout": ${DATABASE_TIMEOUT}},`,
+    `        "OPTIONS": {"connect_timeout": ${timeout}, "read_timeout": ${timeout}, "write_timeout": ${timeout}},`,
     `        "PASSWORD": "${secret("horizon-db")}",`,
     '        "USER": "horizon",',
     "    }",

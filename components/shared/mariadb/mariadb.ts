@@ -127,13 +127,7 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
   const { galera } = cloud;
   const members = hostsWith(cloud, "controller").map((each) => each.addresses.management);
   const provider = {
-    // In a lab, writes stop for 2.5 s when a member dies, and with Galera's own options for 6.2 s. A shorter inactive_timeout takes the
-    // rest out if a second member dies a second later.
-    "evs.inactive_check_period": "PT0.25S",
-    "evs.join_retrans_period": "PT0.25S",
-    "evs.keepalive_period": "PT0.5S",
-    // As patient as Corosync: a switch that fails over must not stop the database.
-    "evs.suspect_timeout": `PT${Math.max(1.5, cloud.corosync.token / 1000)}S`,
+    ...membershipTimes(cloud),
     "gcache.size": `${galera.gcacheMiB}M`,
     "gmcast.listen_addr": `tcp://${host.addresses.management}:4567`,
     "ist.recv_addr": `${host.addresses.management}:4568`,
@@ -169,6 +163,28 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
       wsrep_sst_auth: "mysql:",
       wsrep_sst_method: "mariabackup",
     },
+  };
+}
+
+function membershipTimes(cloud: Cloud): Record<string, string> {
+  const evs = cloud.former["galera.evs"];
+  if (evs) {
+    return {
+      "evs.inactive_check_period": evs.inactiveCheckPeriod,
+      "evs.inactive_timeout": evs.inactiveTimeout,
+      "evs.install_timeout": evs.installTimeout,
+      "evs.keepalive_period": evs.keepalivePeriod,
+      "evs.suspect_timeout": evs.suspectTimeout,
+    };
+  }
+  return {
+    // In a lab, writes stop for 2.5 s when a member dies, and with Galera's own options for 6.2 s. A shorter inactive_timeout takes the
+    // rest out if a second member dies a second later.
+    "evs.inactive_check_period": "PT0.25S",
+    "evs.join_retrans_period": "PT0.25S",
+    "evs.keepalive_period": "PT0.5S",
+    // As patient as Corosync: a switch that fails over must not stop the database.
+    "evs.suspect_timeout": `PT${Math.max(1.5, cloud.corosync.token / 1000)}S`,
   };
 }
 

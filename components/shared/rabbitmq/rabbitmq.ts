@@ -91,6 +91,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
 /** rabbitmq.conf: the cluster forms from a fixed list, and heals itself after a split. */
 function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
   const members = hostsWith(cloud, "controller");
+  const diskLimit = cloud.former["rabbitmq.diskFreeLimitMiB"];
   const settings: Record<string, string> = {
     "cluster_formation.peer_discovery_backend": "classic_config",
     cluster_name: cloud.stack,
@@ -101,7 +102,7 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     default_queue_type: "quorum",
     default_user: "openstack",
     // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
-    "disk_free_limit.absolute": "0",
+    "disk_free_limit.absolute": diskLimit === undefined ? "0" : `${diskLimit}MiB`,
     "listeners.tcp.1": `${host.addresses.management}:5672`,
     // Milliseconds between two looks for dead members (RabbitMQ's own: 5000). Until one is found, its queues have no leader.
     "raft.adaptive_failure_detector.poll_interval": "1000",

@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { JsonSchema } from "../../../components/config/schema";
 import type { Rule } from "../../../components/guards/rules";
 import { table } from "../../../tools/architecture";
+import { FORMER } from "../../../components/config/former";
 
 /** Reference documents, which docs.test.ts writes and compares. */
 
@@ -24,7 +25,17 @@ export function optionsReference(
       return `## ${name}\n\n${option.description ?? ""}\n\n${optionTable(rows)}`;
     }),
     `## Others\n\n${optionTable(others.map(([name, { description = "" }]) => [`\`${name}\``, description, effects.get(name) ?? ""]))}`,
+    `## Deprecated options\n\nThese keep their effect, with a warning.\n\n${formerTable()}`,
   ].join("\n\n");
+}
+
+function formerTable(): string {
+  const rows = Object.entries(FORMER).map(([name, entry]) =>
+    "limit" in entry
+      ? [`\`${name}\` above ${entry.limit}`, `${entry.what}: ${entry.advice}`]
+      : [`\`${name}\``, entry.advice],
+  );
+  return table(["Option", "What to do"], rows);
 }
 
 /** If a change of each option restarts the same or nothing, a sentence says so instead of a column. */
