@@ -27,9 +27,11 @@ asRoot(
       }
     }
     // This machine may lack others, which have names that differ from their packages'.
-    const check = fs.readFileSync(path.join(SCRIPTS, "lab/check.sh"), "utf8");
-    for (const [, name] of /^TOOLS=\(([^)]*)\)/m.exec(check)![1]!.matchAll(/(\S+):/g)) {
-      if (!taken.has(name!)) fs.symlinkSync("/bin/true", path.join(programs, name!));
+    for (const script of ["lab/check.sh", "guest/build"]) {
+      const check = fs.readFileSync(path.join(SCRIPTS, script), "utf8");
+      for (const [, name] of /^TOOLS=\(([^)]*)\)/m.exec(check)![1]!.matchAll(/(\S+):/g)) {
+        if (!taken.has(name!)) fs.symlinkSync("/bin/true", path.join(programs, name!));
+      }
     }
     const double = `#!/bin/bash
 echo "$*" >>${log}
