@@ -150,6 +150,7 @@ command("power", "cut a host's power, or restore it. Fencing may restore it too"
   .addArgument(new Argument("<state>").choices(["on", "off"]))
   .argument("<host>");
 command("resume", "start all hosts after this machine was restarted", lab);
+command("prune", "remove the old images that no lab on this machine uses", lab);
 
 program.commandsGroup("Test:");
 command(

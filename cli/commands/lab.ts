@@ -16,8 +16,9 @@ export function resume(stack: string, except: readonly string[] = []): Promise<n
 export function run(
   stack: string,
   _: unknown,
-  verb: "power" | "resume",
+  verb: "power" | "prune" | "resume",
   ...args: readonly string[]
 ): Promise<number> {
+  if (verb === "prune") return execute("scripts/lab/lab", ["prune"]);
   return verb === "resume" ? resume(stack) : execute("scripts/lab/lab", [verb, stack, ...args]);
 }

@@ -161,7 +161,7 @@ function imageSpec(
   host: Pick<HostConfig, "roles">,
   secretsFrom: Pick<Secrets, "ref">,
 ): object {
-  // A lab's hosts can't install packages later, so that they have those of all optional services.
+  // With all optional services, so that a change of `services` needs no new image.
   const cloud = { hosts, services: [...optionalServices] };
   return {
     role: name,

@@ -36,6 +36,8 @@ verb_host() {
     die "host $name: expected role $role, got a disk of role $was. Fix: delete the host and create it again"
   if [[ ! -e $dir/lower ]]; then
     did=created
+    hold_images
+    register_state
     lower=$(image_lower "$role")
     mkdir -p "$dir"/{upper,work,root,bmc}
     chmod 755 "$dir/upper"
@@ -67,6 +69,8 @@ verb_host() {
   fi
   unlock
   wait_ssh "$name" "${ADDRESS[management]}" 60
+  mirror_up "$name"
+  ((MIRROR_CHANGED == 0)) || [[ $did != unchanged ]] || did=repaired
   if [[ $did == unchanged ]]; then
     echo unchanged
   else

@@ -20,6 +20,7 @@ verb_image() {
   eval "$vars"
   check_path 'cache folder' "$CACHE" OPENSTACK_HA_CACHE
   mkdir -p "$CACHE"/{images,logs,apt/archives}
+  hold_images
   started=$(now_ms)
 
   base=$(jq -cS --arg f "$IMAGE_FORMAT" --arg arch "$(dpkg --print-architecture)" \
@@ -49,6 +50,25 @@ verb_image() {
 
 hash_key() { sha256sum | cut -c1-16; }
 
+# hold_images: prune waits until this command ends.
+hold_images() {
+  local fd
+  mkdir -p "$CACHE/images"
+  exec {fd}<"$CACHE/images"
+  flock --shared "$fd"
+}
+
+# Several state folders can share a cache. prune finds their hosts by these links.
+state_link() { printf '%s/states/%s' "$CACHE" "$(hash_key <<<"$STATE")"; }
+
+register_state() {
+  [[ $STATE != "$DEFAULT_STATE" ]] || return 0
+  mkdir -p "$CACHE/states"
+  ln -sfn "$STATE" "$(state_link)"
+}
+
+debian_sites() { apt-get indextargets --format '$(SITE) $(CODENAME)' 'Created-By: Packages' 'Origin: Debian' | sort -u; }
+
 # image_sources SUITE: apt lines of the machine's own Debian mirror(s), for SUITE; third-party sources are left out.
 image_sources() {
   local site codename suite=$1 main='' found
@@ -56,11 +76,11 @@ image_sources() {
     printf 'deb %s %s main\n' "$OPENSTACK_HA_MIRROR" "$suite"
     return
   fi
-  found=$(apt-get indextargets --format '$(SITE) $(CODENAME)' 'Created-By: Packages' 'Origin: Debian' | sort -u)
+  found=$(debian_sites)
   if [[ -z $found ]]; then
     # A fresh machine has no package lists yet, and without them apt does not know where its sources lead.
     apt-get update -qq >/dev/null 2>&1 || true
-    found=$(apt-get indextargets --format '$(SITE) $(CODENAME)' 'Created-By: Packages' 'Origin: Debian' | sort -u)
+    found=$(debian_sites)
   fi
   while read -r site codename; do
     case $codename in

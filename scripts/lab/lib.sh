@@ -3,7 +3,8 @@
 #
 # Words: the *machine* is where Pulumi runs; a *host* is a system container that stands in for a server.
 
-STATE=${OPENSTACK_HA_STATE:-/var/lib/openstack-ha}
+DEFAULT_STATE=/var/lib/openstack-ha
+STATE=${OPENSTACK_HA_STATE:-$DEFAULT_STATE}
 CACHE=${OPENSTACK_HA_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/openstack-ha}
 declare -A BRIDGE=([management]=br-mgmt [tunnel]=br-tun [storage]=br-sto [external]=br-ext)
 # prv0 is a second port on the external network, without an address: Open vSwitch carries guests' packets through it.
@@ -165,6 +166,7 @@ use_cgroup2() {
 
 cg_lab() { printf '%s/osha-%s' "$CGROUP2" "$LAB"; }
 cg_host() { printf '%s/osha-%s/%s' "$CGROUP2" "$LAB" "$1"; }
+cg_mirror() { printf '%s/osha-%s/apt.mirror' "$CGROUP2" "$LAB"; }
 cg_bmc() { printf '%s/osha-%s/%s.bmc' "$CGROUP2" "$LAB" "$1"; }
 
 # Equal shares of the machine's cores: a host that boots takes no more from the others than one more server would. Without

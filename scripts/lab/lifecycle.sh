@@ -10,13 +10,16 @@ verb_resume() {
   use_cgroup2
   local host hosts started notes='' left=" ${*:2} "
   started=$(now_ms)
-  mapfile -t hosts < <(for host in $(lab_hosts); do [[ $left == *" $host "* ]] || echo "$host"; done)
+  # Without host.json its creation was interrupted, and `lab host` completes it.
+  mapfile -t hosts < <(for host in $(lab_hosts); do [[ $left == *" $host "* || ! -e $LABDIR/hosts/$host/host.json ]] || echo "$host"; done)
+  register_state
   local down=()
   for host in "${hosts[@]}"; do
     cg_alive "$(cg_host "$host")" && cg_alive "$(cg_bmc "$host")" || down+=("$host")
   done
   if ((${#down[@]} == 0)) && network_is_up; then
-    echo "unchanged: all hosts run"
+    mirror_up "${hosts[@]}"
+    if ((MIRROR_CHANGED)); then echo "repaired: package source of lab $LAB"; else echo "unchanged: all hosts run"; fi
     return
   fi
   lock_dir "$LABDIR" 120 "lab $LAB"
@@ -34,6 +37,7 @@ verb_resume() {
   for host in "${hosts[@]}"; do
     wait_ssh "$host" "$(host_var "$host" HOST_ADDRESS)" 90
   done
+  mirror_up "${hosts[@]}"
   echo "resumed: lab $LAB, ${#down[@]} of ${#hosts[@]} hosts started$notes ($(seconds_since "$started") s)"
 }
 
@@ -60,6 +64,7 @@ lab_remove() {
   network_down
   rm -rf --one-file-system "$LABDIR"
   rmdir "$STATE/labs" 2>/dev/null && merge_no_pages
+  [[ -e $STATE/labs ]] || rm -f "$(state_link)"
   rmdir "$STATE" 2>/dev/null || true
   if [[ $CGROUP2 == /run/openstack-ha-cgroup2 && ! -e $STATE/labs ]]; then
     umount "$CGROUP2" && rmdir "$CGROUP2"

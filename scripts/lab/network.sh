@@ -15,8 +15,9 @@ verb_network() {
   fi
   lock_dir "$LABDIR" 60 "lab $LAB"
   chmod 700 "$LABDIR"
-  local did=unchanged spec
-  spec=$(jq -S '{name, tag, networks}' <<<"$SPEC")
+  local did=unchanged spec project=null
+  [[ ! -e $LABDIR/lab.json ]] || project=$(jq .project "$LABDIR/lab.json")
+  spec=$(jq -S --argjson old "$project" '{name, tag, networks, project: (.project // $old)} | del(.project | nulls)' <<<"$SPEC")
   if [[ ! -e $LABDIR/lab.json ]]; then
     did=created
   elif [[ $spec != "$(<"$LABDIR/lab.json")" ]]; then
@@ -46,7 +47,8 @@ install_scripts() {
   local f
   [[ $HERE != "$LABDIR/bin" ]] || return 0
   mkdir -p "$LABDIR/bin"
-  for f in lab lib.sh network.sh power.sh host.sh lifecycle.sh runner.sh; do
+  # lab comes last: a BMC may call it at any moment, and it reads the others.
+  for f in lib.sh image.sh mirror.sh mirror.py network.sh power.sh host.sh lifecycle.sh runner.sh lab; do
     cmp -s "$HERE/$f" "$LABDIR/bin/$f" || write_file "$LABDIR/bin/$f" 755 <"$HERE/$f"
   done
 }
@@ -142,6 +144,7 @@ network_delete() {
 # network_down: explicit, for a namespace dies only with its last user, and its links later still.
 network_down() {
   local link
+  cg_end "$(cg_mirror)"
   if netns_exists; then
     while read -r link _; do
       link=${link%%@*}

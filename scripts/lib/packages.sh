@@ -65,5 +65,5 @@ install_packages() {
   [[ $new == no ]] || rm -f "$policy"
   exec {lock}>&-
   ((status == 0)) ||
-    fail "expected apt-get to install $*, got an error. Fix: see the log, and check that this host reaches its package source. A lab's hosts have none: destroy the lab and deploy it again"
+    fail "expected apt-get to install $*, got an error. Fix: see the log, and check that this host reaches its package source. In a lab, ./cloud lab resume restores it"
 }
