@@ -25,7 +25,9 @@ module.exports = tseslint.config(
   {
     files: ["**/*.ts"],
     extends: [tseslint.configs.strictTypeChecked, tseslint.configs.stylisticTypeChecked],
-    languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: __dirname } },
+    languageOptions: {
+      parserOptions: { project: "test/tsconfig.json", tsconfigRootDir: __dirname },
+    },
     rules: {
       // Arrays and records are indexed under noUncheckedIndexedAccess; `!` states what was checked.
       "@typescript-eslint/no-non-null-assertion": "off",
