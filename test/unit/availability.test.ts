@@ -1,7 +1,7 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
 import { parsedCloud } from "../fixtures/config/fixtures";
-import { clouds } from "./support/clouds";
+import { alone, clouds } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { filesOf } from "./support/rendered";
 
@@ -45,11 +45,18 @@ for (const { name, options, stack } of clouds) {
         ],
         "/etc/sysctl.d/90-openstack-ha.conf": ["\nnet.ipv4.ip_nonlocal_bind = 1\n"],
       };
-      for (const file of files.filter((each) => each.host === host.name)) {
+      const written = files.filter((each) => each.host === host.name);
+      t.deepEqual(
+        Object.keys(expected).filter((path) => !written.some((file) => file.path === path)),
+        name === alone.name ? ["/etc/default/ovn-central"] : [],
+        `files that ${host.name} lacks`,
+      );
+      for (const file of written) {
         for (const text of expected[file.path] ?? [])
           t.true(file.content.includes(text), `${host.name}:${file.path}: ${text}`);
         // A member that joins itself founds a cluster of its own.
         const joined = [...file.content.matchAll(/cluster-remote-addr=([\d.]+)/g)];
+        t.is(joined.length, file.path === "/etc/default/ovn-central" ? 2 : 0, file.path);
         for (const [, member] of joined)
           t.true(member !== own && addresses.includes(member!), `${host.name} joins ${member!}`);
       }
