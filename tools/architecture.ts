@@ -25,6 +25,23 @@ export function reasonsTable(services: readonly Service[]): string {
   );
 }
 
+/** What a changed file restarts or reloads, and who notices. */
+export function restartsTable(services: readonly Service[]): string {
+  return table(
+    ["Service", "Changed file", "Effect", "Hosts", "Who notices", "API calls can fail"],
+    services.flatMap(({ name, impacts }) =>
+      impacts.map((each) => [
+        `**${name}**`,
+        each.files.map((file) => `\`${file}\``).join("<br>"),
+        `${each.how} ${each.what}`,
+        each.turns ? "one at a time" : "all at once",
+        each.notice,
+        each.apiCallsMayFail ? "yes" : "no",
+      ]),
+    ),
+  );
+}
+
 function rolesOf(entry: Service): string {
   return entry.roles.length === 4 ? "every host" : entry.roles.join(", ");
 }

@@ -55,7 +55,7 @@ export interface Port {
 export const tcp = (port: number, purpose: string): Port => ({ port, protocol: "tcp", purpose });
 export const udp = (port: number, purpose: string): Port => ({ port, protocol: "udp", purpose });
 
-/** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/architecture.md show it. */
+/** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/order.md show it. */
 export interface Impact {
   /** The step that does it. Default start. */
   readonly stage?: "configure" | "bootstrap";

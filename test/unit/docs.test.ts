@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
-import { reasonsTable, servicesTable, withSections } from "../../tools/architecture";
+import { reasonsTable, restartsTable, servicesTable, withSections } from "../../tools/architecture";
 import { stackFileSchema } from "../../tools/config-schema";
 import { program } from "../../cli/program";
 import { jsonSchema } from "../../components/config/schema";
@@ -11,6 +11,8 @@ import { topologySvg } from "../../components/access/topology";
 import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { effectsOfOptions } from "./support/effects";
+import { orderTable } from "./support/order";
+import { planOf } from "./support/plan";
 import { optionsReference, policiesTable, reference } from "./support/reference";
 
 // What the documents say of the program is still so. `UPDATE=1 npx ava test/unit/docs.test.ts` writes what is generated.
@@ -30,6 +32,9 @@ const documents = [
     .sort(),
 ];
 
+const INDEX = "docs/decisions/README.md";
+const decisions = documents.filter((file) => file.startsWith("docs/decisions/") && file !== INDEX);
+
 function isCurrent(t: ExecutionContext, file: string, content: string): void {
   if (process.env.UPDATE === "1") fs.writeFileSync(path.join(ROOT, file), content);
   t.is(content, read(file), `${file} is stale: UPDATE=1 npx ava test/unit/docs.test.ts`);
@@ -44,6 +49,19 @@ test("the tables of docs/architecture.md are those of the catalogue", (t) => {
     reasons: reasonsTable(SERVICES),
   };
   isCurrent(t, file, withSections(read(file), sections));
+});
+
+test.serial("docs/order.md has the order of the plan, and what each file restarts", async (t) => {
+  const file = "docs/order.md";
+  const order = orderTable(await planOf(readStackFile("Pulumi.dev.yaml")));
+  isCurrent(t, file, withSections(read(file), { order, restarts: restartsTable(SERVICES) }));
+});
+
+test("the index of decisions lists them all", (t) => {
+  const lines = decisions.map(
+    (file) => `- [${/^# (.*)/.exec(read(file))![1]!}](${path.basename(file)})`,
+  );
+  isCurrent(t, INDEX, withSections(read(INDEX), { decisions: lines.join("\n") }));
 });
 
 test("the table of docs/policies.md is that of the policy pack", (t) => {
@@ -102,14 +120,36 @@ test("sections are replaced between their marks, and must be there", (t) => {
 
 // ---- What is written by hand ------------------------------------------------------------------------------------
 
-test("links lead to files that are there", (t) => {
-  for (const document of documents) {
-    for (const [, target = ""] of read(document).matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)) {
-      if (/^[a-z]+:/.test(target)) continue;
-      t.true(
-        fs.existsSync(path.join(ROOT, path.dirname(document), target)),
-        `${document}: ${target}`,
-      );
+/** The anchors that GitHub gives to a document's headings. */
+function anchorsOf(text: string): string[] {
+  const headings = text.replace(/^```[^]*?^```/gm, "").matchAll(/^#+ (.*)$/gm);
+  const slugs = [...headings].map(([, heading]) =>
+    heading!
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_ -]/gu, "")
+      .replaceAll(" ", "-"),
+  );
+  return slugs.map((slug, i) => {
+    const earlier = slugs.slice(0, i).filter((each) => each === slug).length;
+    return earlier === 0 ? slug : `${slug}-${earlier}`;
+  });
+}
+
+test("anchors are those of headings, not of comments in code", (t) => {
+  const text = "# 2. Debian's `host-life`\n```\n# code\n```\n## Fixed\n## Fixed\n";
+  t.deepEqual(anchorsOf(text), ["2-debians-host-life", "fixed", "fixed-1"]);
+});
+
+test("links lead to files and headings that are there", (t) => {
+  const readmes = ["scripts/guest", "scripts/lab", "toolchain"].map((each) => `${each}/README.md`);
+  for (const document of [...documents, ...readmes]) {
+    for (const [link, target, anchor] of read(document).matchAll(
+      /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)]*))?\)/g,
+    )) {
+      const file = target ? path.join(path.dirname(document), target) : document;
+      t.true(fs.existsSync(path.join(ROOT, file)), `${document}: ${link}`);
+      if (anchor !== undefined)
+        t.true(anchorsOf(read(file)).includes(anchor), `${document}: ${link}`);
     }
   }
 });
@@ -135,8 +175,7 @@ test("npm scripts that are named are there", (t) => {
 });
 
 test("decisions are numbered without a gap and have their three parts", (t) => {
-  const files = documents.filter((file) => file.startsWith("docs/decisions/"));
-  files.forEach((file, i) => {
+  decisions.forEach((file, i) => {
     const number = String(i + 1).padStart(4, "0");
     t.true(path.basename(file).startsWith(`${number}-`), file);
     const text = read(file);
@@ -147,7 +186,7 @@ test("decisions are numbered without a gap and have their three parts", (t) => {
       file,
     );
   });
-  t.true(files.length > 0);
+  t.true(decisions.length > 0);
 });
 
 /** Files that print messages. */
