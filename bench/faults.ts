@@ -1,4 +1,6 @@
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
+import * as os from "node:os";
 import * as path from "node:path";
 import { NICS, PROVIDER_NIC } from "../components/hosts/created";
 import { type HostConfig, hostsWith, type NetworkName } from "../components/config";
@@ -663,10 +665,17 @@ function write(row: readonly string[]): void {
   const file = path.join(ROOT, "docs/faults.md");
   const document = fs.readFileSync(file, "utf8");
   const former = [...document.matchAll(/^\| (.*) \|$/gm)].map(([, cells]) => cells!.split(" | "));
-  const rows = new Map([...former.slice(2), row].map((cells) => [cells[0], cells]));
+  const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], {
+    cwd: ROOT,
+    encoding: "utf8",
+  }).trim();
+  const machine = `${os.availableParallelism()} × ${os.cpus()[0]?.model ?? "?"}`;
+  const rows = new Map(
+    [...former.slice(2), [...row, commit, machine]].map((cells) => [cells[0], cells]),
+  );
   const outage = (cells: readonly string[]): number => parseFloat(cells[1]!);
   const faults = markdownTable(
-    HEADS,
+    [...HEADS, "commit", "machine"],
     [...rows.values()].sort((a, b) => outage(b) - outage(a)),
   );
   fs.writeFileSync(file, withSections(document, { faults }));

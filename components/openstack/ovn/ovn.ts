@@ -25,7 +25,7 @@ export const ovn: Service = {
   manager: "systemd",
   why: "its two databases are Raft clusters, which elect their own leaders. One northd works, the others wait",
   whenItDies:
-    "the databases elect a leader, and another northd takes over. Changes to networks can wait for about 40 s. Traffic of servers (VMs) continues",
+    "the databases elect a leader, and another northd takes over. Changes to networks wait until its clients have moved. Traffic of servers (VMs) continues",
   health: "both databases have a leader, the host is a member, and northd works or waits",
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
