@@ -1,5 +1,6 @@
 name: openstack-ha
 description: A highly available OpenStack cloud, as one program
+main: index.ts
 runtime:
   name: nodejs
   options:

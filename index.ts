@@ -1,16 +1,6 @@
-import { Deployment } from "./components/core/deploy";
-import { hosts } from "./components/hosts/backend";
-import { outputs } from "./components/core/outputs";
-import { loadCloud } from "./components/config";
-import { withoutTraces } from "./components/core/traces";
-import { Secrets } from "./components/secrets";
+import { OpenStackCloud, withoutTraces } from "openstack-ha";
 
-// Configuration ─▶ hosts ─▶ services (components/services.ts) ─▶ outputs.
+// This checkout is a site like any other: `openstack-ha init` writes nearly the same.
 withoutTraces();
-const cloud = loadCloud();
-const secrets = new Secrets(cloud);
-const context = { cloud, secrets, hosts: hosts(cloud, secrets) };
 
-new Deployment(context).all();
-
-export = outputs(context);
+export = new OpenStackCloud("cloud").outputs;

@@ -1,6 +1,5 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import * as readline from "node:readline";
-import { PARALLEL } from "../cli/project/pulumi";
 import { type Guests, withGuests } from "../components/access/guests";
 import { OpenStack } from "../components/access/openstack";
 import { nameOf, parsePlan } from "../plan/plan";
@@ -20,6 +19,7 @@ import {
   worstGap,
   WriteClient,
 } from "../test/support/lab";
+import { PARALLEL } from "../components/core/pulumi";
 
 /** What users of a cloud notice while it changes: failed requests and lost pings. */
 

@@ -73,27 +73,42 @@ function group(name: string, summary: string): Command {
 
 const YES = ["-y, --yes", "do not ask"] as const;
 const JSON_ = ["--json", "print JSON"] as const;
-const SKIP_POLICIES = ["--skip-policies", "do not check the plan against policy/"] as const;
+const SKIP_POLICIES = ["--skip-policies", "do not check the plan against the policies"] as const;
+const FLAGS = ["[flags...]", "after --: flags for pulumi"] as const;
 
 program.commandsGroup("Deploy:");
 command("up", "deploy the cloud, or apply what changed in its configuration")
+  .argument(...FLAGS)
   .option(...YES)
   .option(...SKIP_POLICIES)
   .option("--skip-precheck", "do not check existing servers first")
   .option("--skip-first-server", "do not test a new lab or host by booting two servers");
 command("preview", "show what up would change, without connecting to a host")
+  .argument(...FLAGS)
   .option("--diff", "with every changed line")
   .option(...SKIP_POLICIES)
   .option("--report", "as Markdown for a pull request: what restarts, moves or is removed")
   .option("--base <dir>", "report: compare with this checkout instead of the stack's state")
   .option("--limit <bytes>", "report: at most this many bytes (default: 60000)", wholeNumber)
   .option("--output <file>", "report: write it to this file");
-command(
-  "destroy",
-  "remove a lab or virtual machines with all data, or forget existing servers",
-).option(...YES);
+command("destroy", "remove a lab or virtual machines with all data, or forget existing servers")
+  .argument(...FLAGS)
+  .option(...YES);
 
 program.commandsGroup("Set up:");
+command("init", "write a site's own project into this folder")
+  .addOption(
+    new Option("--backend <name>", "where the hosts come from; inventory is bare metal")
+      .choices(["lab", "libvirt", "inventory"])
+      .default("lab"),
+  )
+  .option("--keystone-only", "three controllers with Keystone, and no other service")
+  .option("--name <name>", "the project's name (default: that of the folder)")
+  .option(
+    "--secrets-provider <url>",
+    "a key service for the stack's secrets (default: a passphrase)",
+  );
+command("env", 'print what plain pulumi needs, for: eval "$(./cloud env)"');
 command("precheck", "check existing servers for what would stop a deployment")
   .option("--public-key", "print the key that the servers have to accept")
   .option(...JSON_);
@@ -153,6 +168,7 @@ command("resume", "start all hosts after this machine was restarted", lab);
 command("prune", "remove the old images that no lab on this machine uses", lab);
 
 program.commandsGroup("Test:");
+command("first-server", "boot two servers, pass a volume between them, and remove them");
 command(
   "verify [regex]",
   "run OpenStack's own tests, Tempest, against the cloud: the smoke tests, or those that match",

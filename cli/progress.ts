@@ -7,6 +7,7 @@ import { hostIn, nameOf } from "../plan/plan";
 import { plural } from "../components/core/text";
 import { forThisStack } from "./program";
 import { cloudFolder } from "../components/core/paths";
+import { PHASE, isRefusal, interrupted } from "../components/guards/messages";
 
 const SYMBOLS: Partial<Record<OpType, string>> = {
   create: "+",
@@ -45,19 +46,26 @@ export class Progress {
   readonly changes = new Map<string, OpType>();
   /** Whether the deployment has begun to create or replace something. */
   creates = false;
+  /** After Ctrl-C each running step reports an error. The log has those. */
+  isStopping = false;
   private outputsChange = false;
   private readonly log: number;
   private readonly hosts: Host[];
   /** Errors and warnings, as they were printed. */
   readonly complaints = new Set<string>();
-  /** URNs of what could not be updated. */
-  readonly failedUpdates: string[] = [];
+  /** What the program said, which it says again in the update after a preview. For Ctrl-C, the command has its own line. */
+  private readonly notes = new Set([interrupted("pulumi up")]);
   private readonly started = Date.now();
   private lastLine = Date.now();
   private drawn = 0;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(stack: string, verb: string, hosts: readonly string[]) {
+  constructor(
+    readonly stack: string,
+    verb: string,
+    hosts: readonly string[],
+    private readonly stream: NodeJS.WriteStream = process.stdout,
+  ) {
     // What belongs to no host comes last.
     this.hosts = [...hosts, ""].map((name) => ({
       ...{ name, planned: 0, done: 0, reported: false },
@@ -89,7 +97,7 @@ export class Progress {
   print(text: string): void {
     this.clear();
     this.lastLine = Date.now();
-    process.stdout.write(`${forThisStack(text)}\n`);
+    this.stream.write(`${forThisStack(text)}\n`);
   }
 
   /** Whether the preview found anything to do. */
@@ -97,20 +105,16 @@ export class Progress {
     return this.changes.size > 0 || this.outputsChange;
   }
 
-  private readonly write = (text: string): void => {
-    fs.writeSync(this.log, text);
+  private readonly write = (text: string | Buffer): void => {
+    fs.writeFileSync(this.log, text);
   };
 
-  /** Options for the operations of Pulumi's Automation API. */
+  /** What takes the engine's events and output. */
   readonly engine = {
-    color: "never",
-    onError: this.write,
     onEvent: (event: EngineEvent): void => {
       this.add(event);
     },
     onOutput: this.write,
-    suppressOutputs: true,
-    suppressProgress: true,
   } as const;
 
   private add(event: EngineEvent): void {
@@ -119,6 +123,7 @@ export class Progress {
       this.complain(policy.enforcementLevel === "mandatory" ? "error" : "warning", policy.message);
     if (said?.severity === "error" || said?.severity === "warning")
       this.complain(said.severity, said.message);
+    if (said?.severity === "info" && !said.urn) this.note(plain(said.message));
     if (begun) {
       const { new: after, old: before, op, urn } = begun.metadata;
       // A component is nothing but what it consists of.
@@ -129,8 +134,6 @@ export class Progress {
       else this.hostOf(urn).running.set(nameOf(urn), Date.now());
       if (!begun.planning && op.startsWith("create")) this.creates = true;
     }
-    const failed = event.resOpFailedEvent?.metadata;
-    if (failed?.op === "update") this.failedUpdates.push(failed.urn);
     const ended = event.resOutputsEvent ?? event.resOpFailedEvent;
     if (ended?.metadata.type === "pulumi:pulumi:Stack") {
       const { new: after, old: before } = ended.metadata;
@@ -151,21 +154,34 @@ export class Progress {
     return this.hosts.find((host) => host.name === name) ?? this.hosts.at(-1)!;
   }
 
+  /** A line or table of the program's own. */
+  private note(text: string): void {
+    if (text.startsWith(PHASE)) this.begin(text.slice(PHASE.length));
+    else if (!this.notes.has(text)) this.print(text);
+    this.notes.add(text);
+  }
+
   /** The engine repeats for the stack what a resource has reported. */
   private complain(severity: "error" | "warning", markedUp: string): void {
-    const said = markedUp
-      .replace(/<\{%[^%]*%\}>/g, "")
+    const said = plain(markedUp)
       // What a step itself says comes after this.
       .replace(/^Process exited with status \d+: running ".*":\n/, "")
       .trim();
     const text = `${severity}: ${said}`;
-    if (/^error: (update|preview|destroy) failed$/.test(text) || this.complaints.has(text)) return;
+    if (
+      /^error: ((update|preview|destroy) failed|BAIL: run bailed)$/.test(text) ||
+      this.complaints.has(text)
+    )
+      return;
+    // The program repairs what they left.
+    if (/^Attempting to deploy or update resources with \d+ pending/.test(said)) return;
     // It belongs to, or needs the id of, something that failed before.
     const follows =
       /Missing required argument|registration isn't pending/.test(said) &&
       /^error/m.test([...this.complaints].join("\n"));
     this.complaints.add(text);
-    if (!follows) this.print(text);
+    // The command ends with a refusal, on standard error.
+    if (!follows && !this.isStopping && !isRefusal(text)) this.print(text);
   }
 
   private report(host: Host): void {
@@ -178,11 +194,11 @@ export class Progress {
     const busy = this.hosts.filter(({ running }) => running.size > 0);
     if (busy.length === 0) return;
     const all = `  ${seconds(this.started)}: ${steps(this.hosts)} done`;
-    if (process.stdout.isTTY) {
-      const { columns, rows } = process.stdout;
+    if (this.stream.isTTY) {
+      const { columns, rows } = this.stream;
       const lines = [all, ...busy.map(runningOn)].slice(0, rows - 2);
       this.clear();
-      process.stdout.write(lines.map((line) => `${line.slice(0, columns - 1)}\n`).join(""));
+      this.stream.write(lines.map((line) => `${line.slice(0, columns - 1)}\n`).join(""));
       this.drawn = lines.length;
     } else if (Date.now() - this.lastLine > QUIET_MS) {
       const [oldest] = busy.flatMap(({ running }) => [...running]).sort(([, a], [, b]) => a - b);
@@ -192,10 +208,14 @@ export class Progress {
 
   private clear(): void {
     if (this.drawn === 0) return;
-    readline.moveCursor(process.stdout, 0, -this.drawn);
-    readline.clearScreenDown(process.stdout);
+    readline.moveCursor(this.stream, 0, -this.drawn);
+    readline.clearScreenDown(this.stream);
     this.drawn = 0;
   }
+}
+
+function plain(markedUp: string): string {
+  return markedUp.replace(/<\{%[^%]*%\}>/g, "").trimEnd();
 }
 
 function runningOn({ name, running }: Host): string {

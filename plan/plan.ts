@@ -1,6 +1,9 @@
 import { RUNNER, type StepDocument, withoutSudo } from "../components/core/document";
+import type { ResourceState } from "../components/core/state";
 
-/** Pulumi's plans (`pulumi preview --json --show-sames`) and states (`pulumi stack export`), as far as the tools read them. */
+export { type Inputs, nameOf, type ResourceState } from "../components/core/state";
+
+/** Pulumi's plans (`pulumi preview --json --show-sames`), as far as the commands read them. */
 
 export interface Plan {
   readonly steps: readonly PlanStep[];
@@ -24,24 +27,6 @@ export interface PlanStep {
   /** Those of them that cannot be changed in place. */
   readonly replaceReasons?: readonly string[] | null;
 }
-
-export interface ResourceState {
-  readonly urn: string;
-  readonly type: string;
-  /** It was replaced, and is still to be deleted. */
-  readonly delete?: boolean;
-  readonly inputs?: Inputs;
-  readonly outputs?: Inputs;
-  readonly parent?: string;
-  readonly provider?: string;
-  readonly dependencies?: readonly string[];
-  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
-  readonly deletedWith?: string;
-  readonly replacementTrigger?: unknown;
-  readonly replaceWith?: readonly string[];
-}
-
-export type Inputs = Readonly<Record<string, unknown>>;
 
 /** In place of a value that is known only after `up` has made something else. */
 export const UNKNOWN = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
@@ -80,11 +65,6 @@ export function failure({ stdout, stderr }: { stdout: string; stderr: string }):
         .replace(/^error: /, ""),
     );
   return errors.join("\n") || stderr.trim() || stdout.trim();
-}
-
-/** The last part of a URN. */
-export function nameOf(urn: string): string {
-  return urn.split("::").at(-1) ?? urn;
 }
 
 /** The host that a resource's name ends with: `base-runner-ctl1`. */

@@ -1,10 +1,11 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { PolicyPack, type PolicyResource } from "@pulumi/policy";
 import { documentOf } from "../plan/plan";
-import { type Judged, RULES, violations } from "../components/guards/rules";
+import { type Judged, RULES, violations, lacking } from "../components/guards/rules";
+import { CLOUD } from "../components/core/state";
+import { hasOwnPassphrase } from "../components/guards/machine";
+import type { Cloud } from "../components/config";
 
-/** Pulumi's policy pack of the rules, judged at the end of a preview or an update. */
+/** The rules as a policy pack, for `pulumi preview --policy-pack policy`. The program checks the same rules itself. */
 new PolicyPack("openstack-ha", {
   policies: RULES.map((rule) => ({
     name: rule.name,
@@ -18,22 +19,13 @@ new PolicyPack("openstack-ha", {
 });
 
 function judged(resources: readonly PolicyResource[]): Judged {
-  const stack = resources.find(({ type }) => type === "pulumi:pulumi:Stack");
-  const hosts = (stack?.props.hosts ?? {}) as Record<string, Omit<Judged["hosts"][number], "name">>;
-  const { PULUMI_CONFIG_PASSPHRASE: passphrase, PULUMI_CONFIG_PASSPHRASE_FILE: file = "" } =
-    process.env;
+  const cloud = resources.find(({ type }) => type === CLOUD)?.props.configuration as
+    Cloud | undefined;
+  if (!cloud) throw lacking("the cloud's configuration");
   return {
-    lab: resources.some(({ type }) => type === "openstack-ha:hosts:Lab"),
-    hosts: Object.entries(hosts).map(([name, host]) => ({ ...host, name })),
+    lab: cloud.backend === "lab",
+    hosts: cloud.hosts,
     documents: resources.flatMap(({ props }) => documentOf({ inputs: props }) ?? []),
-    ownPassphrase:
-      !usesPassphrase(stack?.urn.split(":")[2]) ||
-      (passphrase === undefined ? !file.endsWith("/openstack-ha/passphrase") : passphrase !== ""),
+    ownPassphrase: hasOwnPassphrase(cloud.stack),
   };
-}
-
-/** With a key service, a stack's file has no salt. */
-function usesPassphrase(stack = ""): boolean {
-  const file = path.join(__dirname, "..", `Pulumi.${stack}.yaml`);
-  return fs.existsSync(file) && /^encryptionsalt:/m.test(fs.readFileSync(file, "utf8"));
 }

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # And your own.
+        # One report for each.
         stack: [dev, controllers, segregated]
     steps:
       - uses: actions/checkout@v4

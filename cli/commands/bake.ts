@@ -3,6 +3,7 @@ import { sortedJson } from "../../components/core/step";
 import { Secrets } from "../../components/secrets";
 import { execute } from "../../components/core/process";
 import { stackCloud } from "../project/stack";
+import { scriptPath } from "../../components/core/paths";
 
 /** Tests that ask the daemons' own parsers need the images, and no lab. */
 export async function run(stack: string): Promise<number> {
@@ -12,7 +13,7 @@ export async function run(stack: string): Promise<number> {
   for (const [name, spec] of imageSpecs(cloud, secrets)) {
     console.log(`image ${name}`);
     process.env.LAB_SPEC = sortedJson(spec);
-    if ((await execute("scripts/lab/lab", ["image"])) !== 0) return 1;
+    if ((await execute(scriptPath("lab/lab"), ["image"])) !== 0) return 1;
   }
   return 0;
 }

@@ -6,9 +6,8 @@ import * as path from "node:path";
 import { cloudBeforeTls } from "../project/stack";
 import { certificateKey } from "../../components/guards/certificate";
 import { openStack } from "../project/engine";
-import { ensureSeed } from "./up";
 import { ROOT } from "../../components/core/paths";
-import { stackSecrets } from "../project/state";
+import { stackSecrets, ensureSeed } from "../project/state";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
 const DAYS = "825";

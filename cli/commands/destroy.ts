@@ -1,15 +1,18 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud } from "../../components/config";
-import { PARALLEL, pulumi } from "../project/pulumi";
 import { stackFile } from "../project/stack-file";
 import { announce, ask } from "../terminal";
 import { COULD_NOT_RUN } from "../program";
-import { openStack, operate } from "../project/engine";
+import { openStack, operate, forgetPending } from "../project/engine";
 import { execute } from "../../components/core/process";
-import { hasLab } from "./lab";
 import { Progress } from "../progress";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder, scriptPath } from "../../components/core/paths";
+import { PARALLEL, pulumi } from "../../components/core/pulumi";
+import { isOfCloud, nameOf } from "../../components/core/state";
+import { labOwner } from "../../components/hosts/lab-owner";
+import { MEMBER } from "../../components/hosts/members";
+import { projectName } from "../project/name";
 
 const EFFECTS = {
   inventory:
@@ -20,30 +23,54 @@ const EFFECTS = {
 export async function run(
   name: string,
   { yes = false }: { readonly yes?: boolean },
+  flags: readonly string[] = [],
 ): Promise<number> {
-  const { known, stack } = await openStack(name);
+  const { known, pending, resources } = await openStack(name);
   // Works even if other options have mistakes.
   const backend = (stackFile(name)["openstack-ha:backend"] ?? "lab") as Cloud["backend"];
   announce({ backend, hosts: known, stack: name });
   if (backend !== "lab" && !yes) {
-    const question = `This ${EFFECTS[backend]}. Type the stack's name to go on:`;
+    const beside = resources.filter(
+      (each) => each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each),
+    );
+    const also =
+      beside.length > 0
+        ? ` It deletes what your program declares beside the cloud: ${beside.map(({ urn }) => nameOf(urn)).join(", ")}.`
+        : "";
+    const question = `This ${EFFECTS[backend]}.${also} Type the stack's name to go on:`;
     if (!(await ask(question, new RegExp(`^${name}$`)))) {
       console.error("nothing was changed");
       return COULD_NOT_RUN;
     }
   }
-  // Hosts are protected from removal by mistake.
-  pulumi(["state", "unprotect", "--all", "--yes", "--stack", name]);
+  // Hosts are protected from removal by mistake. What a site's program protects stays protected.
+  const members = resources.filter(({ type }) => type === MEMBER).map(({ urn }) => urn);
+  const guarded = resources.find(({ protect, type }) => protect && type !== MEMBER);
+  if (guarded)
+    throw new Error(
+      `${nameOf(guarded.urn)} is protected. Fix: remove \`protect\` from your program, and run ./cloud up`,
+    );
+  if (members.length > 0) pulumi(["state", "unprotect", "--yes", "--stack", name, ...members]);
   const progress = new Progress(
     name,
     "destroy",
     known.map((host) => host.name),
   );
   progress.begin("destroy");
-  await operate(progress, (engine) => stack.destroy({ ...engine, parallel: PARALLEL }));
-  // Forget operations that an interrupted `up` left.
-  if ((await openStack(name)).pending) await stack.refresh({ clearPendingCreates: true });
-  if (hasLab(name) && (await execute("scripts/lab/lab", ["destroy", name])) !== 0)
+  await operate(progress, [
+    "destroy",
+    "--yes",
+    "--skip-preview",
+    `--parallel=${PARALLEL}`,
+    ...flags,
+  ]);
+  // A flag such as --target leaves the rest.
+  if (flags.length > 0 && (await openStack(name)).resources.length > 0) return 0;
+  if (pending.length > 0) forgetPending(name);
+  if (
+    labOwner(name) === projectName() &&
+    (await execute(scriptPath("lab/lab"), ["destroy", name])) !== 0
+  )
     return COULD_NOT_RUN;
   const folder = cloudFolder(name);
   // Servers (VMs) on bare metal run on, and this has the only key to them.

@@ -1,11 +1,10 @@
 import { precheck, publicKey, table } from "../../components/guards/precheck";
-import { cloudBeforeTls } from "../project/stack";
-import { validCloud } from "../../components/guards/certificate";
+import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
+import { certificateKey, checkPair } from "../../components/guards/certificate";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM, forThisStack } from "../program";
 import { openStack } from "../project/engine";
-import { ensureSeed } from "./up";
-import { stackSecrets } from "../project/state";
+import { stackSecrets, ensureSeed } from "../project/state";
 
 interface Options {
   readonly json?: boolean;
@@ -15,7 +14,7 @@ interface Options {
 export async function run(stack: string, options: Options): Promise<number> {
   const { known } = await openStack(stack);
   // The key has to be on the servers before there is a certificate.
-  const cloud = options.publicKey ? cloudBeforeTls(stack).cloud : validCloud(stack);
+  const cloud = options.publicKey ? cloudBeforeTls(stack).cloud : stackCloud(stack);
   announce(cloud);
   if (cloud.backend !== "inventory" && !(cloud.backend === "libvirt" && options.publicKey))
     throw new Error(`precheck is for bare metal; the hosts of ${stack} are made by ./cloud up`);
@@ -24,7 +23,9 @@ export async function run(stack: string, options: Options): Promise<number> {
     console.log(publicKey(cloud, stackSecrets(stack)));
     return 0;
   }
-  const findings = await precheck(stack);
+  const secrets = stackSecrets(stack);
+  checkPair(cloud, certificateKey(cloud, secrets));
+  const findings = await precheck(cloud, stackSource(stack), secrets, known);
   console.log(
     options.json ? JSON.stringify(findings, null, 1) : forThisStack(table(cloud, findings)),
   );

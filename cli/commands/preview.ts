@@ -1,10 +1,10 @@
-import { checkHosts } from "../../components/guards/host-life";
 import { writeReport } from "../operations/report";
 import { plural } from "../../components/core/text";
-import { validCloud } from "../../components/guards/certificate";
 import { announce } from "../terminal";
-import { openStack, operate, POLICIES } from "../project/engine";
+import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";
+import { stackCloud } from "../project/stack";
+import { skipping } from "../../components/guards/skip";
 
 interface Options {
   readonly diff?: boolean;
@@ -15,22 +15,36 @@ interface Options {
   readonly output?: string;
 }
 
-export async function run(name: string, options: Options): Promise<number> {
+export async function run(
+  name: string,
+  options: Options,
+  flags: readonly string[] = [],
+): Promise<number> {
   const { diff = false, skipPolicies, report, ...reported } = options;
   if (report || Object.keys(reported).length > 0) {
     await writeReport(name, reported);
     return 0;
   }
-  const { known, stack } = await openStack(name);
-  const cloud = validCloud(name);
+  const cloud = stackCloud(name);
+  await openStack(name);
   announce(cloud);
-  for (const line of (await checkHosts(cloud, known, false)).lines) console.log(`  ${line}`);
   const hosts = cloud.hosts.map((host) => host.name);
-  const progress = new Progress(name, "preview", hosts);
-  const policyPacks = skipPolicies ? [] : POLICIES;
-  const { stdout } = await operate(progress, (engine) =>
-    stack.preview({ ...engine, diff, policyPacks }),
+  const progress = new Progress(
+    name,
+    "preview",
+    hosts,
+    flags.length > 0 ? process.stderr : process.stdout,
   );
+  const stdout = await operate(
+    progress,
+    ["preview", ...(diff ? ["--diff"] : []), ...flags],
+    skipping(skipPolicies && "policies"),
+  );
+  // Pulumi's flags may ask for another format, such as JSON.
+  if (flags.length > 0) {
+    process.stdout.write(stdout);
+    return 0;
+  }
   console.log(diff ? stdout : changeLines(progress.changes, hosts).join("\n"));
   console.log(plural(progress.changes.size, "change"));
   return 0;

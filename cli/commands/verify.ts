@@ -9,7 +9,8 @@ import { authorityFile } from "../../components/access/credentials";
 import { stackCloud } from "../project/stack";
 import { COMMON, tempestConf } from "../operations/tempest-conf";
 import { cloudFolder, scriptPath } from "../../components/core/paths";
-import { stackOutputs, type Outputs } from "../project/state";
+import { stackOutputs } from "../project/state";
+import { type Outputs } from "../../components/core/outputs";
 
 /** Tempest's own environment "full", without object storage. */
 const FULL = "^(?!tempest\\.api\\.object_storage)(?!.*\\[.*\\bslow\\b.*\\])";

@@ -1,13 +1,14 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { violations } from "../../components/guards/rules";
-import { runPulumi } from "../project/pulumi";
+import { violations, RULES } from "../../components/guards/rules";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
 import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
 import { planned } from "../project/room";
 import { stackCloud } from "../project/stack";
 import { ROOT } from "../../components/core/paths";
+import { runPulumi } from "../../components/core/pulumi";
+import { skipping } from "../../components/guards/skip";
 
 /**
  * `./cloud preview --report`: what a change does, as Markdown for the comment of a pull request. With a base, it needs no state, secret
@@ -43,12 +44,16 @@ async function planOf(stack: string, base?: string): Promise<Planned> {
     base === undefined ? await sinceLastUp(stack) : await between(stack, base);
   const { backend, hosts } = stackCloud(stack);
   const documents = plan.steps.flatMap(({ newState }) => documentOf(newState) ?? []);
-  return { plan, notes, violations: violations({ lab: backend === "lab", hosts, documents }) };
+  // A report is often made on another machine than the operator's, with another passphrase.
+  const rules = RULES.filter(({ name }) => name !== "passphrase-outside-the-lab");
+  const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };
+  return { plan, notes, violations: violations(judged, rules) };
 }
 
 async function sinceLastUp(stack: string) {
+  // The report lists broken rules itself.
   const command = ["preview", "--stack", stack, "--json", "--show-sames"];
-  const outcome = await runPulumi(ROOT, process.env, [], command);
+  const outcome = await runPulumi(command, { env: skipping("policies") });
   if (outcome.status !== 0) throw new Error(failure(outcome));
   return {
     plan: parsePlan(outcome.stdout),

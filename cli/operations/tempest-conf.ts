@@ -4,7 +4,7 @@ import { type Cloud, hostsWith } from "../../components/config";
 import { type Named, SMALLEST } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { scriptPath } from "../../components/core/paths";
-import { type Outputs } from "../project/state";
+import { type Outputs } from "../../components/core/outputs";
 
 /** What tempest has to know of every cloud. */
 export const COMMON = scriptPath("tempest/tempest.conf");

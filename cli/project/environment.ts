@@ -3,23 +3,41 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { execute } from "../../components/core/process";
 import { stackFile } from "./stack-file";
-import { ROOT } from "../../components/core/paths";
+import { ROOT, scriptPath } from "../../components/core/paths";
+
+/** The environment that the command was started in. */
+export const INHERITED: Readonly<NodeJS.ProcessEnv> = { ...process.env };
 
 /**
- * Gives this process the toolchain, state backend and passphrase of tools/env, which installs what is missing.
+ * Gives this process the toolchain, state backend and passphrase of scripts/env, which installs what is missing.
  * @param command Pulumi's own commands can create the stack's file, so `run` works without one.
  * @returns false if the command has already run, in another process.
  */
 export async function enter(stack: string, command: string): Promise<boolean> {
+  // There is no project yet.
+  if (command === "init") return true;
   const there = fs.existsSync(path.join(ROOT, `Pulumi.${stack}.yaml`));
-  const config = command === "run" && !there ? {} : stackFile(stack);
-  const parts = config["openstack-ha:backend"] === "libvirt" ? ["libvirt"] : [];
-  const shell = 'set -e; environment=$(tools/env "$@"); eval "$environment"; exec env -0';
-  const { status, stdout } = spawnSync("bash", ["-c", shell, "environment", ...parts], {
-    cwd: ROOT,
-    encoding: "utf8",
-    stdio: ["ignore", "pipe", "inherit"],
-  });
+  const config = ["env", "run"].includes(command) && !there ? {} : stackFile(stack);
+  useToolchain(config["openstack-ha:backend"]);
+  process.env.STACK = process.env.PULUMI_STACK = stack;
+  const { authority, name } = (config["openstack-ha:tls"] ?? {}) as Record<string, string>;
+  const vips = (config["openstack-ha:vips"] ?? {}) as Record<string, string>;
+  askDirectly([...Object.values(vips), name]);
+  return authority === undefined || command === "env" || (await trusts(path.join(ROOT, authority)));
+}
+
+export function useToolchain(backend: unknown): void {
+  const parts = backend === "libvirt" ? ["libvirt"] : [];
+  const shell = 'set -e; environment=$("$@"); eval "$environment"; exec env -0';
+  const { status, stdout } = spawnSync(
+    "bash",
+    ["-c", shell, "environment", scriptPath("env"), ...parts],
+    {
+      cwd: ROOT,
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", "inherit"],
+    },
+  );
   if (status !== 0) throw new Error("the toolchain could not be set up, see above");
   // It also takes some away.
   for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
@@ -27,11 +45,6 @@ export async function enter(stack: string, command: string): Promise<boolean> {
     const [name, ...value] = line.split("=");
     process.env[name!] = value.join("=");
   }
-  process.env.STACK = process.env.PULUMI_STACK = stack;
-  const { authority, name } = (config["openstack-ha:tls"] ?? {}) as Record<string, string>;
-  const vips = (config["openstack-ha:vips"] ?? {}) as Record<string, string>;
-  askDirectly([...Object.values(vips), name]);
-  return authority === undefined || (await trusts(path.join(ROOT, authority)));
 }
 
 /** A company's proxy doesn't reach the cloud's APIs. One by SSH (socks5://) is there for them. */

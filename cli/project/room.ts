@@ -2,11 +2,12 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { parse, stringify } from "yaml";
-import { linkProject, ownEnvironment, runPulumi } from "./pulumi";
 import { failure, type Inputs, parsePlan } from "../../plan/plan";
 import type { Outcome } from "../../components/core/process";
 import type { Planned } from "../../plan/report/compare";
-import { NAMESPACE } from "../../components/core/paths";
+import { NAMESPACE, foldersUp } from "../../components/core/paths";
+import { runPulumi } from "../../components/core/pulumi";
+import { skipping } from "../../components/guards/skip";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
@@ -101,7 +102,11 @@ export class Room {
       labState: path.join(this.folder, "lab"),
       passphrase: "of a preview alone",
     });
-    const outcome = await runPulumi(this.work, environment, [], args);
+    const outcome = await runPulumi(args, {
+      folder: this.work,
+      // The report lists broken rules itself.
+      env: { ...environment, ...skipping("policies") },
+    });
     if (outcome.status !== 0) throw new Error(failure(outcome));
     return outcome;
   }
@@ -137,4 +142,35 @@ function withoutEncrypted(value: unknown): unknown {
     .filter(([, each]) => each !== undefined);
   // A map of nothing but passwords is one: what is left of it would be taken for a map in clear.
   return left.length === 0 && all.length > 0 ? undefined : Object.fromEntries(left);
+}
+
+/** Makes a folder the project of a checkout, by links but for what Pulumi writes to. Stack files are left out. */
+export function linkProject(checkout: string, folder: string): void {
+  fs.mkdirSync(folder);
+  for (const name of fs.readdirSync(checkout)) {
+    const [from, to] = [path.join(checkout, name), path.join(folder, name)];
+    if (name === "Pulumi.yaml") fs.copyFileSync(from, to);
+    else if (!name.startsWith(".") && !name.startsWith("Pulumi.")) fs.symlinkSync(from, to);
+  }
+  // A workspace of several projects keeps their packages in a folder above them.
+  const hoisted = foldersUp(path.dirname(checkout))
+    .map((above) => path.join(above, "node_modules"))
+    .find((each) => fs.existsSync(each));
+  if (hoisted) fs.symlinkSync(hoisted, path.join(path.dirname(folder), "node_modules"));
+}
+
+/** The environment of a person, with a state backend, a passphrase and a lab's folder that are not theirs. */
+export function ownEnvironment(
+  own: Readonly<{ backend: string; labState: string; passphrase: string }>,
+): NodeJS.ProcessEnv {
+  return {
+    ...process.env,
+    OPENSTACK_HA_STATE: own.labState,
+    PULUMI_ACCESS_TOKEN: undefined,
+    PULUMI_BACKEND_URL: `file://${own.backend}`,
+    PULUMI_CONFIG_PASSPHRASE: own.passphrase,
+    PULUMI_CONFIG_PASSPHRASE_FILE: undefined,
+    PULUMI_SKIP_UPDATE_CHECK: "true",
+    SSH_AUTH_SOCK: undefined,
+  };
 }

@@ -1,7 +1,16 @@
+import { randomBytes } from "node:crypto";
 import { ownOptions, type StackSecrets } from "../../components/config";
-import type { ResourceState } from "../../plan/plan";
 import { NAMESPACE } from "../../components/core/paths";
-import { pulumi } from "./pulumi";
+import { pulumi, NO_STACK, type Place } from "../../components/core/pulumi";
+import {
+  CLOUD,
+  isOfCloud,
+  readState,
+  type ResourceState,
+  type State,
+} from "../../components/core/state";
+import type { Outputs } from "../../components/core/outputs";
+import { lostSeed } from "../../components/guards/messages";
 
 /** What only Pulumi can read of a stack: its secrets and its state. */
 
@@ -24,39 +33,42 @@ interface StackEntry {
   readonly secret: boolean;
 }
 
-/** The stack's outputs, secrets in clear. */
+/** The cloud's outputs, secrets in clear. A site's program need not export them. */
 export function stackOutputs(stack: string): Outputs {
-  const outputs = JSON.parse(
-    pulumi(["stack", "output", "--json", "--show-secrets", "--stack", stack]),
-  ) as Partial<Outputs>;
-  if (outputs.authUrl === undefined)
-    throw new Error(`stack ${stack} has no cloud yet. Fix: ./cloud up`);
+  const { resources } = readState(stack, { secrets: true });
+  // Version 0.4 had no component, and exported them.
+  const outputs = [CLOUD, "pulumi:pulumi:Stack"]
+    .map((wanted) => resources.find(({ type }) => type === wanted)?.outputs)
+    .find((each) => each?.authUrl !== undefined && each.sshHostKeys !== undefined);
+  if (!outputs) throw new Error(`stack ${stack} has no cloud yet. Fix: ./cloud up`);
   return outputs as Outputs;
 }
 
-/** What was applied last, secrets in clear text. */
+/** What was applied of the cloud last, secrets in clear text. */
 export function stackState(stack: string): ResourceState[] {
-  const text = pulumi(["stack", "export", "--show-secrets", "--stack", stack]);
-  const { deployment } = JSON.parse(text, unwrapped) as {
-    deployment: { resources?: ResourceState[] };
-  };
-  return (deployment.resources ?? []).filter((each) => !each.delete);
+  return readState(stack, { secrets: true }).resources.filter(isOfCloud);
 }
 
-/** An exported state wraps each secret. */
-function unwrapped(_key: string, value: unknown): unknown {
-  return typeof value === "object" && value !== null && "plaintext" in value
-    ? JSON.parse(value.plaintext as string)
-    : value;
+/** The stack's state, without its secrets. Creates the stack on its first use. */
+export function ensureStack(stack: string): State {
+  try {
+    return readState(stack);
+  } catch (error) {
+    if (!NO_STACK.test((error as Error).message)) throw error;
+    // To select it would decide which cloud a person's next plain pulumi command changes.
+    pulumi(["stack", "init", stack, "--no-select"]);
+    return { resources: [], pending: [] };
+  }
 }
 
-export interface Outputs {
-  readonly authUrl: string;
-  /** Certificate of the public APIs' CA, for clients that do not trust it yet. */
-  readonly authority?: string;
-  readonly adminPassword: string;
-  readonly region: string;
-  readonly sshPrivateKey: string;
-  readonly sshHostKeys: Readonly<Record<string, string>>;
-  readonly endpoints: Readonly<Record<string, string>>;
+/** Gives a new cloud its seed. */
+export function ensureSeed(stack: string, known: readonly unknown[]): void {
+  if (stackSecrets(stack).seed !== undefined) return;
+  if (known.length > 0) throw new Error(lostSeed(stack));
+  createSeed(stack);
+}
+
+export function createSeed(stack: string, place?: Place): void {
+  const seed = randomBytes(48).toString("base64");
+  pulumi(["config", "set", "--stack", stack, "--secret", `${NAMESPACE}:seed`], seed, place);
 }

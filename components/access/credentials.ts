@@ -7,17 +7,16 @@ import { dashboardUrl } from "../../cli/operations/tempest-conf";
 import { quoted } from "../core/text";
 import { topologySvg } from "./topology";
 import { cloudFolder } from "../core/paths";
-import { stackOutputs, type Outputs } from "../../cli/project/state";
+import { type Outputs } from "../core/outputs";
 
 const ONLY_OWNER = 0o600;
 const SSH_PORT = 22;
 /** Name of the jump host in these files. The dot keeps it apart from the cloud's hosts. */
 const BASTION = "bastion.inventory";
 
-/** Write what gives a person access to the cloud into .cloud/STACK: clouds.yaml, openrc, ssh_config, and its topology. */
-export function writeCredentials(cloud: Cloud): void {
+/** Write what gives a person access to the cloud into .cloud/STACK: clouds.yaml, openrc, ssh_config, and its topology. Returns what to do with them. */
+export function writeCredentials(cloud: Cloud, outputs: Outputs): string {
   const { stack } = cloud;
-  const outputs = stackOutputs(stack);
   const folder = cloudFolder(stack);
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
   const write = (name: string, content: string, mode = ONLY_OWNER): void => {
@@ -29,6 +28,8 @@ export function writeCredentials(cloud: Cloud): void {
   const authority = authorityFile(outputs, stack);
   if (outputs.authority === undefined) fs.rmSync(path.join(folder, AUTHORITY), { force: true });
   else write(AUTHORITY, outputs.authority, 0o644);
+  // A project that `init` did not write may not ignore this folder.
+  write(".gitignore", "*\n", 0o644);
   write("clouds.yaml", cloudsYaml(stack, outputs, authority));
   write("openrc", openrc(outputs, authority));
   write("id_ed25519", outputs.sshPrivateKey);
@@ -37,14 +38,16 @@ export function writeCredentials(cloud: Cloud): void {
   write("topology.svg", topologySvg(cloud), 0o644);
 
   const shown = path.relative(process.cwd(), folder);
-  for (const [name, url] of Object.entries(outputs.endpoints))
-    console.log(`${name.padEnd(12)} ${url}`);
-  if (hasCompute(cloud))
-    console.log(`dashboard    ${dashboardUrl(cloud)} (login: ./cloud dashboard -s ${stack})`);
-  console.log(`openrc       source ${shown}/openrc`);
-  console.log(`clouds.yaml  OS_CLIENT_CONFIG_FILE=${shown}/clouds.yaml OS_CLOUD=${stack}`);
-  console.log(`hosts        ssh -F ${shown}/ssh_config ${cloud.hosts[0]?.name ?? "HOST"}`);
-  console.log(`topology     ${shown}/topology.svg`);
+  return [
+    ...Object.entries(outputs.endpoints).map(([name, url]) => `${name.padEnd(12)} ${url}`),
+    ...(hasCompute(cloud)
+      ? [`dashboard    ${dashboardUrl(cloud)} (login: ./cloud dashboard -s ${stack})`]
+      : []),
+    `openrc       source ${shown}/openrc`,
+    `clouds.yaml  OS_CLIENT_CONFIG_FILE=${shown}/clouds.yaml OS_CLOUD=${stack}`,
+    `hosts        ssh -F ${shown}/ssh_config ${cloud.hosts[0]?.name ?? "HOST"}`,
+    `topology     ${shown}/topology.svg`,
+  ].join("\n");
 }
 
 /** The CA's certificate, for clients that do not trust it yet. */

@@ -7,6 +7,8 @@ interface Login {
   readonly user: string;
   readonly password: string;
   readonly project: string;
+  /** Which endpoints of the catalogue to use. Default public. */
+  readonly vip?: "internal" | "public";
 }
 
 interface Token {
@@ -104,10 +106,11 @@ export class OpenStack {
 
   /** Where a service of the catalogue is, by its type. */
   endpoint(type: string): string {
+    const { vip = "public" } = this.login;
     const url = this.token.catalog
       .find((entry) => entry.type === type)
-      ?.endpoints.find((each) => each.interface === "public")?.url;
-    if (url === undefined) throw new Error(`the catalogue has no public endpoint of type ${type}`);
+      ?.endpoints.find((each) => each.interface === vip)?.url;
+    if (url === undefined) throw new Error(`the catalogue has no ${vip} endpoint of type ${type}`);
     return url;
   }
 

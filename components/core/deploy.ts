@@ -5,7 +5,7 @@ import type { Secrets } from "../secrets";
 import { type Files, secretsIn, type Stage, type StepContent } from "./document";
 import type { Host } from "../hosts/host";
 import { Member } from "../hosts/members";
-import { installRunner, secretsDocument, storeSecrets } from "../hosts/runner";
+import { installRunner, secretsDocument, storeSecrets, type Sent } from "../hosts/runner";
 import { Content } from "../openstack/content";
 import { Registration } from "../openstack/registration";
 import { operatorOptions, osloValidator, refuseUnusedOptions } from "./options";
@@ -28,11 +28,25 @@ import {
   servicesOf,
 } from "../services";
 import { Step } from "./step";
+import type { Journal } from "./journal";
+import { removedServices, stopContent } from "./removal";
 
 export interface Context {
   readonly cloud: Cloud;
   readonly secrets: Secrets;
   readonly hosts: readonly Host[];
+  readonly journal: Journal;
+  /** Options of the components directly below the cloud. */
+  readonly inCloud: pulumi.ComponentResourceOptions;
+}
+
+/** What a deployment has declared. */
+export interface Deployed {
+  readonly steps: readonly Step[];
+  /** Undefined without compute hosts, or with `content.enabled: false`. */
+  readonly content: Content | undefined;
+  /** What has to be there before the cloud is used. */
+  readonly last: readonly pulumi.Resource[];
 }
 
 /**
@@ -45,33 +59,59 @@ export class Deployment {
   private readonly unfinished = new Set<StepName>();
   private readonly runners = new Map<string, pulumi.Resource>();
   private readonly prepared = new Map<string, readonly pulumi.Resource[]>();
-  private readonly secretsOfRoles = new Map<string, pulumi.Output<string>>();
+  private readonly secretsOfRoles = new Map<string, Sent>();
   private registered: Registration | undefined;
 
   constructor(private readonly context: Context) {}
 
   /** All steps of all services, and what the cloud's API makes. */
-  all(): void {
-    const { cloud, hosts } = this.context;
+  all(): Deployed {
+    const { cloud, hosts, inCloud } = this.context;
     if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(this.context));
     const whole = hasCompute(cloud);
     for (const each of servicesIn(cloud)) {
       for (const stage of stagesOf(each)) this.on(stepName(each, stage));
     }
-    this.registration();
-    if (whole && cloud.content.enabled) {
-      new Content(
-        this.context,
-        (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
-          this.onAll(`${name}.start`),
-        ),
-      );
-    }
+    const stops = removedServices(this.context).flatMap((each) => this.stop(each));
+    const registration = this.registration();
+    const content =
+      whole && cloud.content.enabled
+        ? new Content(
+            this.context,
+            (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
+              this.onAll(`${name}.start`),
+            ),
+          )
+        : undefined;
     for (const host of hosts) {
       const isAbsent = host.state === "absent";
       const drained = whole && host.state === "drained" ? this.on("nova-compute.start") : undefined;
-      new Member(host, isAbsent ? [] : this.ready(host), drained?.get(host.name));
+      new Member(host, isAbsent ? [] : this.ready(host), drained?.get(host.name), inCloud);
     }
+    const ends = servicesIn(cloud).flatMap((each) =>
+      this.onAll(stepName(each, stagesOf(each).at(-1)!)),
+    );
+    return {
+      steps: [...[...this.steps.keys()].flatMap((name) => this.onAll(name)), ...stops],
+      content,
+      last: [...ends, registration, ...(content ? [content] : [])],
+    };
+  }
+
+  /** Stops a service that was removed, once no HAProxy sends requests to it. */
+  private stop(entry: Service): Step[] {
+    const { journal, secrets: secretsFrom } = this.context;
+    return presentHosts(hostsRunning(this.context, entry)).map(
+      (host) =>
+        new Step(
+          `${entry.name}-stop-${host.name}`,
+          { ...stopContent(entry), host, journal, secretsFrom, service: entry.name, stage: "stop" },
+          {
+            parent: this.component(entry),
+            dependsOn: [...this.ready(host), ...this.onAll("haproxy.start")],
+          },
+        ),
+    );
   }
 
   /** A stage's step on each host, by the host's name. */
@@ -113,6 +153,7 @@ export class Deployment {
           host,
           service: entry.name,
           stage,
+          journal: this.context.journal,
           secretsFrom: this.context.secrets,
           ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
         },
@@ -159,7 +200,7 @@ export class Deployment {
 
   private component({ layer, name }: Service): Component {
     const type = `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`;
-    return remember(this.components, name, () => new Component(type, name));
+    return remember(this.components, name, () => new Component(type, name, this.context.inCloud));
   }
 
   /** What every service needs on its host: the secrets, and what `base` configures. */
@@ -168,7 +209,7 @@ export class Deployment {
       const options = { parent: this.component(service("base")), dependsOn: [this.runner(host)] };
       return [
         ...host.up,
-        storeSecrets(host, this.secretsOf(host), options),
+        storeSecrets(host, this.context.journal, this.secretsOf(host), options),
         this.on("base.configure").get(host.name)!,
       ];
     });
@@ -176,11 +217,13 @@ export class Deployment {
 
   private runner(host: Host): pulumi.Resource {
     const parent = this.component(service("base"));
-    return remember(this.runners, host.name, () => installRunner(host, parent));
+    return remember(this.runners, host.name, () =>
+      installRunner(host, this.context.journal, parent),
+    );
   }
 
   /** Made once for all hosts of the same roles: it holds a key of each compute host, and there may be hundreds. */
-  private secretsOf(host: Host): pulumi.Output<string> {
+  private secretsOf(host: Host): Sent {
     return remember(this.secretsOfRoles, host.roles.join(" "), () =>
       secretsDocument(this.context.secrets, secretNames(this.context, host)),
     );
@@ -189,8 +232,8 @@ export class Deployment {
 
 /** What a service's steps are shown under. */
 class Component extends pulumi.ComponentResource {
-  constructor(type: string, name: string) {
-    super(type, name);
+  constructor(type: string, name: string, options: pulumi.ComponentResourceOptions) {
+    super(type, name, {}, options);
     this.registerOutputs({});
   }
 }

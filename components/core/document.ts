@@ -48,8 +48,8 @@ export interface StepDocument {
   readonly script?: string;
 }
 
-/** The stages of every service, the same for all; a service leaves out what it has no need of. */
-export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify";
+/** The stages of every service, the same for all; a service leaves out what it has no need of. `stop` follows its removal. */
+export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify" | "stop";
 
 /** A file as the plan shows it: secrets stand in it as `${secret:NAME}` and are filled in on the host. */
 export interface FileSpec {
@@ -138,6 +138,7 @@ const DEFAULT_TIMEOUT: Readonly<Record<Stage, number>> = {
   bootstrap: 600,
   start: TURN_SECONDS,
   verify: 300,
+  stop: 600,
 };
 
 /**

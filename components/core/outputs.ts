@@ -3,12 +3,42 @@ import type { Context } from "./deploy";
 import { keystoneUrl } from "../openstack/oslo";
 import { endpointUrl } from "../openstack/registration";
 import { servicesIn } from "../services";
+import type { Cloud, HostConfig } from "../config";
+
+/** What a deployed cloud tells its operator. */
+export interface CloudOutputs {
+  /** Keystone's public address. */
+  readonly authUrl: string;
+  /** Public addresses of the APIs, by service. */
+  readonly endpoints: Readonly<Record<string, string>>;
+  /** By name. `address` is on the management network. */
+  readonly hosts: Readonly<
+    Record<string, Pick<HostConfig, "failureDomain" | "roles"> & { readonly address: string }>
+  >;
+  readonly region: string;
+  /** Certificate of the public APIs' CA, for clients that do not trust it yet. */
+  readonly authority?: string;
+  readonly vips: Cloud["vips"];
+  /** Secret. */
+  readonly adminPassword: pulumi.Output<string>;
+  /** Secret: it logs in to every host. */
+  readonly sshPrivateKey: pulumi.Output<string>;
+  /** Public keys, by host. */
+  readonly sshHostKeys: pulumi.Output<Readonly<Record<string, string>>>;
+}
+
+/** The same as plain values, secrets in clear text. */
+export type Outputs = {
+  readonly [K in keyof CloudOutputs]: CloudOutputs[K] extends pulumi.Output<infer T>
+    ? T
+    : CloudOutputs[K];
+};
 
 /**
- * The stack's outputs: few, and enough for `./cloud credentials` to write clouds.yaml, openrc, the SSH configuration and
+ * The cloud's outputs: few, and enough for `./cloud credentials` to write clouds.yaml, openrc, the SSH configuration and
  * the topology on any machine that may read the stack.
  */
-export function outputs(context: Context): Record<string, unknown> {
+export function outputs(context: Pick<Context, "cloud" | "secrets">): CloudOutputs {
   const { cloud, secrets } = context;
   return {
     authUrl: keystoneUrl(cloud, "public"),
@@ -23,7 +53,6 @@ export function outputs(context: Context): Record<string, unknown> {
         host.name,
         {
           address: host.addresses.management,
-          // For the policies: nothing else in the plan says it.
           failureDomain: host.failureDomain,
           roles: host.roles,
         },

@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { quoted } from "./text";
 
 /** There are two roots: this package's code, and the site's Pulumi project. In a checkout they are the same folder. */
 
@@ -28,4 +29,19 @@ export function cloudFolder(stack: string): string {
 /** A program in the package's scripts/, such as `lab/lab`. */
 export function scriptPath(name: string): string {
   return path.join(PACKAGE, "scripts", name);
+}
+
+/**
+ * The same for a local command, which Pulumi runs in the program's folder. The text is an input of its resource, so it has to be
+ * equal on every machine: relative, and without resolving links.
+ */
+export function scriptCommand(name: string): string {
+  const here = process.cwd();
+  const scripts = fs.realpathSync(scriptPath(""));
+  const usual = foldersUp(here)
+    .flatMap((folder) => [folder, path.join(folder, "node_modules", NAMESPACE)])
+    .map((folder) => path.join(folder, "scripts"))
+    .find((folder) => fs.existsSync(folder) && fs.realpathSync(folder) === scripts);
+  const command = path.relative(here, path.join(usual ?? scripts, name));
+  return /^[\w./-]+$/.test(command) ? command : quoted(command);
 }

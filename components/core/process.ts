@@ -1,4 +1,4 @@
-import { spawn, type SpawnOptionsWithoutStdio } from "node:child_process";
+import { type ChildProcess, spawn, type SpawnOptionsWithoutStdio } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
@@ -12,6 +12,13 @@ export interface Outcome {
   readonly stderr: string;
   /** When its first output came, in seconds since 1970. */
   readonly firstOutput: number;
+}
+
+export interface CollectOptions extends SpawnOptionsWithoutStdio {
+  readonly input?: string;
+  readonly onStart?: ((child: ChildProcess) => void) | undefined;
+  /** Gets what it prints on either stream, as it comes. */
+  readonly onOutput?: ((data: Buffer) => void) | undefined;
 }
 
 export const STDERR = 2;
@@ -46,7 +53,7 @@ let nextLogin = 0;
 export async function collect(
   program: string,
   args: readonly string[],
-  { input = "", ...options }: SpawnOptionsWithoutStdio & { readonly input?: string } = {},
+  { input = "", onOutput, onStart, ...options }: CollectOptions = {},
 ): Promise<Outcome> {
   if (program === "ssh") {
     const now = Date.now();
@@ -54,6 +61,8 @@ export async function collect(
     await setTimeout(nextLogin - now);
   }
   const child = spawn(program, args, options);
+  onStart?.(child);
+  if (onOutput) for (const stream of [child.stdout, child.stderr]) stream.on("data", onOutput);
   let firstOutput = 0;
   child.stdout.once("data", () => (firstOutput = Date.now() / 1000));
   // It may end before it has read everything.

@@ -4,11 +4,13 @@ import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { asRoot, type DocumentArgs, RUNNER, stepDocument, timeoutOf } from "./document";
 import { asRebuilt, type Host } from "../hosts/host";
+import type { Journal } from "./journal";
 
 export * from "./document";
 
 interface StepArgs extends DocumentArgs {
   readonly host: Host;
+  readonly journal: Journal;
 }
 
 /** Seconds for dialling and for what a run does around its script. */
@@ -28,11 +30,13 @@ export class Step extends command.remote.Command {
     // A run may first wait for its twin, whose connection was lost: the engine's bound is twice the host's.
     const timeout = `${2 * timeoutOf(args) + TIMEOUT_MARGIN}s`;
     const document = stepDocument(args);
+    const create = asRoot(args.host, RUNNER);
     super(
       name,
       {
         connection: args.host.connection,
-        create: asRoot(args.host, RUNNER),
+        create,
+        ...args.journal.enter(name, create, document),
         stdin: document,
         addPreviousOutputInEnv: false,
       },
@@ -129,7 +133,7 @@ async function answersAgain(
     } while (Date.now() < end);
   }
   await pulumi.log.error(
-    `${name} does not answer on ${address}:${port} (${latest.split(": ").at(-1)}). Fix: start it, then run ./cloud up again; this run goes on with the other hosts`,
+    `${name} does not answer on ${address}:${port} (${latest.split(": ").at(-1)}). Fix: start it, then run ./cloud up again`,
   );
   return false;
 }

@@ -1,9 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { type Cloud, ConfigError, type StackSecrets } from "../config";
 import { tlsKey } from "../secrets";
-import { stackCloud } from "../../cli/project/stack";
 import { NAMESPACE } from "../core/paths";
-import { stackSecrets } from "../../cli/project/state";
 
 /** The key of the public VIP's certificate: the one that is set, or that of the seed; undefined without a seed. */
 export function certificateKey(
@@ -15,7 +13,7 @@ export function certificateKey(
   return tlsPrivateKey ?? (seed === undefined ? seed : tlsKey({ seed, stack, name, version }));
 }
 
-/** @throws ConfigError where the certificate is another key's. The program itself never has the two in clear together. */
+/** @throws ConfigError where the certificate is another key's. */
 export function checkPair(cloud: Cloud, key: string | undefined): void {
   if (cloud.tls === undefined || key === undefined) return;
   const error = (path: string, what: string, fix: string): ConfigError =>
@@ -32,12 +30,4 @@ export function checkPair(cloud: Cloud, key: string | undefined): void {
     "it doesn't match the private key of this stack",
     `request one: \`./cloud certificate request -s ${cloud.stack}\`. Or set the secret tlsPrivateKey to the certificate's key`,
   );
-}
-
-/** The stack's configuration, if it has no mistake. @throws ConfigError with every mistake on a line of its own. */
-export function validCloud(stack: string): Cloud {
-  const cloud = stackCloud(stack);
-  // Reading secrets needs the passphrase or a key service, so do it only for TLS.
-  if (cloud.tls !== undefined) checkPair(cloud, certificateKey(cloud, stackSecrets(stack)));
-  return cloud;
 }

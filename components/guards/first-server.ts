@@ -1,19 +1,21 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { hasCompute } from "../services";
-import type { Cloud } from "../config";
+import { type Cloud, hostsWith } from "../config";
 import { SMALLEST, withGuests } from "../access/guests";
-import { OpenStack } from "../access/openstack";
-import { program } from "../../tools/program";
-import { stackCloud } from "../../cli/project/stack";
+import type { OpenStack } from "../access/openstack";
 import { cloudFolder } from "../core/paths";
-import { stackOutputs } from "../../cli/project/state";
+import { onHost } from "../access/ssh";
 
 /**
  * Boot two servers, reach them by ping and ssh at their floating addresses, write to a volume in the first, read it in the
  * second, and remove everything: a cloud works when a server does.
  */
-export async function firstServers(cloud: Cloud): Promise<void> {
+export async function firstServers(
+  cloud: Cloud,
+  login: () => Promise<OpenStack>,
+  print: (line: string) => void,
+): Promise<void> {
   const { stack } = cloud;
   const { enabled, flavors, testImage } = cloud.content;
   if (!(
@@ -22,15 +24,13 @@ export async function firstServers(cloud: Cloud): Promise<void> {
     testImage &&
     flavors.some(({ name }) => name === SMALLEST)
   )) {
-    console.log(
-      `no servers: the cloud has no compute hosts, no test image, or no flavor ${SMALLEST}`,
-    );
+    print(`no servers: the cloud has no compute hosts, no test image, or no flavor ${SMALLEST}`);
     return;
   }
-  const api = await OpenStack.admin(stackOutputs(stack));
+  const api = await login();
   const started = Date.now();
   const say = (text: string): void => {
-    console.log(`${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${text}`);
+    print(`${((Date.now() - started) / 1000).toFixed(1).padStart(6)} s  ${text}`);
   };
   await withGuests(api, "openstack-ha-first", async (guests) => {
     say("network, router, security group and key are there");
@@ -45,7 +45,8 @@ export async function firstServers(cloud: Cloud): Promise<void> {
     );
     if (failed.length) {
       const file = path.join(cloudFolder(stack), "first-server.txt");
-      fs.writeFileSync(file, await guests.evidence().catch(String), { mode: 0o600 });
+      const evidence = [await guests.evidence().catch(String), ...(await ovnEvidence(cloud))];
+      fs.writeFileSync(file, evidence.join("\n"), { mode: 0o600 });
       throw new Error(
         `${failed.join("; ")} (${failed.length} of 2). Fix: see ${file}, then run ./cloud launch test`,
       );
@@ -72,4 +73,28 @@ export async function firstServers(cloud: Cloud): Promise<void> {
   say("the test servers and their network are removed");
 }
 
-if (require.main === module) program(() => firstServers(stackCloud(process.env.STACK ?? "dev")));
+/** What decides whether a server gets an address: its port, and the flows that answer DHCP (OVN's opcode 2). No log shows them. */
+const EVIDENCE = {
+  controller: ["Logical_Switch_Port", "DHCP_Options"].map(
+    (table) =>
+      `ovn-nbctl --timeout 20 --no-leader-only --db unix:/run/ovn/ovnnb_db.sock list ${table}`,
+  ),
+  compute: [
+    "ovs-vsctl --columns=name,ofport,link_state,error,external_ids,statistics list Interface",
+    "ovs-ofctl dump-flows br-int | grep userdata=00.00.00.02",
+  ],
+};
+
+/** Saved before the servers are removed, because their ports go with them. */
+function ovnEvidence(cloud: Cloud): Promise<string[]> {
+  const asked = (["controller", "compute"] as const).flatMap((role) =>
+    hostsWith(cloud, role).map(async (host) => {
+      const options = { good: [0, 1], limitSeconds: 60 };
+      const found = await onHost(cloud.stack, host, EVIDENCE[role].join("; "), options).catch(
+        String,
+      );
+      return `== ${host.name}\n${found}`;
+    }),
+  );
+  return Promise.all(asked);
+}

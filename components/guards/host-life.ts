@@ -1,8 +1,8 @@
 import { hostOfMember, MEMBER, type MemberRecord } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
-import { isUnreached, needHostFiles, onHost } from "../access/ssh";
-import { nameOf, type ResourceState } from "../../plan/plan";
+import { isUnreached, onHost } from "../access/ssh";
+import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
 
 /** What a changed list of hosts means for quorum and data, from the configuration and the stack's state. */
@@ -12,7 +12,7 @@ export interface KnownHost extends MemberRecord {
   readonly name: string;
 }
 
-interface HostLife {
+export interface HostLife {
   /** What changes, and what that means; none where nothing does. */
   readonly lines: readonly string[];
   /** What must not be done, each with what to do. */
@@ -167,7 +167,8 @@ function spare(left: number, all: number): string {
 }
 
 /** Reasons not to reinstall a host now, from the other hosts and from itself. */
-async function objections(cloud: Cloud, stack: string, host: HostConfig): Promise<string[]> {
+export async function objections(cloud: Cloud, host: HostConfig): Promise<string[]> {
+  const { stack } = cloud;
   const staying = cloud.hosts.filter(({ name }) => name !== host.name);
   const counted = host.roles.includes("controller") ? BY_MAJORITY : [];
   const wrong = (await cloudHealth({ ...cloud, hosts: staying }))
@@ -262,25 +263,4 @@ async function askAny(
   }
   const reasons = problems.length > 0 ? ` (${problems.join("; ")})` : "";
   throw new Error(`no host with the role ${role} answers${reasons}. Fix: see ./cloud status`);
-}
-
-/**
- * What the configured list of hosts changes.
- * @param ask Ask the hosts that stay, too: `up` does, a preview connects to no host.
- * @throws Error with a line for each change that would lose quorum or data.
- */
-export async function checkHosts(
-  cloud: Cloud,
-  known: readonly KnownHost[],
-  ask: boolean,
-): Promise<HostLife> {
-  const life = hostLife(known, cloud);
-  const refusals = [...life.refusals];
-  if (ask && refusals.length === 0 && life.rebuilt.length > 0) {
-    // Without them ssh fails as for a lost host.
-    needHostFiles(cloud.stack);
-    for (const host of life.rebuilt) refusals.push(...(await objections(cloud, cloud.stack, host)));
-  }
-  if (refusals.length > 0) throw new Error(refusals.join("\nerror: "));
-  return life;
 }

@@ -13,7 +13,7 @@ export interface Judged {
   readonly hosts: readonly Pick<HostConfig, "name" | "roles" | "failureDomain">[];
   readonly documents: readonly StepDocument[];
   /** False where the passphrase of the stack's secrets is empty or generated. */
-  readonly ownPassphrase?: boolean;
+  readonly ownPassphrase: boolean;
 }
 
 export interface Rule {
@@ -46,11 +46,23 @@ function withRole({ hosts }: Judged, role: HostConfig["roles"][number]): string[
   return hosts.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
 }
 
+/** A rule without its input must not pass. */
+export function lacking(what: string): Error {
+  return new Error(
+    `the policies expected ${what} in the plan, got none. Fix: declare the cloud with OpenStackCloud`,
+  );
+}
+
 /** What the program passes to Ceph. */
-function ceph({ documents }: Judged) {
-  const params = documents.find(
+function ceph(plan: Judged) {
+  const params = plan.documents.find(
     ({ step }) => step.service === "ceph" && step.stage === "bootstrap",
   )?.params;
+  if (
+    withRole(plan, "storage").length > 0 &&
+    ["min_size", "size", "monitors"].some((name) => params?.[name] === undefined)
+  )
+    throw lacking("Ceph's settings");
   return params as { min_size: number; size: number; monitors: readonly string[] } | undefined;
 }
 
@@ -117,13 +129,24 @@ export const RULES: readonly Rule[] = [
   {
     name: "tls-outside-the-lab",
     severity: "mandatory",
-    demand: "Outside the lab, the public APIs of a cloud use TLS.",
+    demand: "Outside the lab, the public APIs of a cloud with compute hosts use TLS.",
     reason: "Passwords and tokens would cross the network in clear text.",
     fix: "set tls.certificate (see `./cloud certificate request`)",
     find: (plan) =>
       plan.lab || withRole(plan, "compute").length === 0 || certificate(plan)
         ? []
         : ["tls.certificate: expected a certificate for the public APIs, got none"],
+  },
+  {
+    name: "tls-for-keystone-alone",
+    severity: "advisory",
+    demand: "Outside the lab, a cloud of controllers alone uses TLS, too.",
+    reason: "Keystone takes passwords. A trial of the control plane may do without.",
+    fix: "set tls.certificate (see `./cloud certificate request`)",
+    find: (plan) =>
+      plan.lab || withRole(plan, "compute").length > 0 || certificate(plan)
+        ? []
+        : ["tls.certificate: expected a certificate for Keystone's public API, got none"],
   },
   {
     name: "certificate-in-date",
@@ -159,7 +182,7 @@ export const RULES: readonly Rule[] = [
     reason:
       "`./cloud` keeps a generated one on this machine only. Without it, the cloud's passwords cannot be read.",
     fix: "back up ~/.local/state/openstack-ha/passphrase elsewhere and set PULUMI_CONFIG_PASSPHRASE_FILE to your copy, or use a key service (`pulumi stack change-secrets-provider`)",
-    find: ({ lab, ownPassphrase = true }) =>
+    find: ({ lab, ownPassphrase }) =>
       lab || ownPassphrase
         ? []
         : [
@@ -173,6 +196,8 @@ export function violations(
   plan: Judged,
   rules: readonly Rule[] = RULES,
 ): { readonly rule: Rule; readonly message: string }[] {
+  if (plan.hosts.length === 0) throw lacking("hosts");
+  if (plan.documents.length === 0) throw lacking("steps");
   return rules
     .flatMap((rule) =>
       rule.find(plan).map((found) => ({ rule, message: `${found}. Fix: ${rule.fix}` })),

@@ -1,3 +1,4 @@
+import type * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import type { Secrets } from "../secrets";
 import type { Host } from "./host";
@@ -6,13 +7,17 @@ import { Lab } from "./lab";
 import { Libvirt } from "./libvirt";
 
 /** The hosts of a cloud, from its backend. No other code depends on which one it is. */
-export function hosts(cloud: Cloud, secrets: Secrets): readonly Host[] {
+export function hosts(
+  cloud: Cloud,
+  secrets: Secrets,
+  options: pulumi.ComponentResourceOptions,
+): readonly Host[] {
   switch (cloud.backend) {
     case "lab":
-      return new Lab("lab", { cloud, secrets }).hosts;
+      return new Lab("lab", { cloud, secrets }, options).hosts;
     case "inventory":
-      return new Inventory("inventory", { cloud, secrets }).hosts;
+      return new Inventory("inventory", { cloud, secrets }, options).hosts;
     case "libvirt":
-      return new Libvirt("libvirt", { cloud, secrets }).hosts;
+      return new Libvirt("libvirt", { cloud, secrets }, options).hosts;
   }
 }

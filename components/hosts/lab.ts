@@ -12,9 +12,13 @@ import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
 import { leastMemoryMiB } from "./memory";
 import { runnerScript } from "./runner";
+import { scriptCommand } from "../core/paths";
+import { ownerRecord } from "./lab-owner";
 
 /** Logs, database and queues of a lab host; its packages are in the shared image. */
 const HOST_DISK_MIB = 2048;
+
+const LAB = scriptCommand("lab/lab");
 
 /**
  * Hosts as system containers on the machine that Pulumi runs on, each with a BMC that speaks IPMI. After this they are
@@ -27,11 +31,11 @@ export class Lab extends pulumi.ComponentResource {
     super("openstack-ha:hosts:Lab", name, {}, opts);
 
     const { cloud } = args;
-    const machine = this.run("machine", "setup && scripts/lab/lab preflight", machineSpec(cloud));
+    const machine = this.run("machine", `setup && ${LAB} preflight`, machineSpec(cloud));
     const network = this.run(
       "network",
       "network",
-      networkSpec(cloud),
+      { ...networkSpec(cloud), ...ownerRecord(pulumi.getProject()) },
       [machine],
       "network --delete",
     );
@@ -71,8 +75,8 @@ export class Lab extends pulumi.ComponentResource {
       this,
       `lab-host-${host.name}`,
       {
-        create: "scripts/lab/lab host",
-        delete: "scripts/lab/lab host --delete",
+        create: `${LAB} host`,
+        delete: `${LAB} host --delete`,
         environment: { LAB_SPEC: spec },
         stdin: pulumi.secret(stdin),
         dependsOn,
@@ -90,8 +94,8 @@ export class Lab extends pulumi.ComponentResource {
     remove?: string,
   ): pulumi.Resource {
     return localCommand(this, `lab-${name}`, {
-      create: `scripts/lab/lab ${verb}`,
-      ...(remove ? { delete: `scripts/lab/lab ${remove}` } : {}),
+      create: `${LAB} ${verb}`,
+      ...(remove ? { delete: `${LAB} ${remove}` } : {}),
       environment: { LAB_SPEC: sortedJson(spec) },
       dependsOn,
     });

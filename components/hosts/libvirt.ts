@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import * as command from "@pulumi/command";
-import * as libvirt from "@pulumi/libvirt";
 import * as pulumi from "@pulumi/pulumi";
+// @pulumi/libvirt, by its path: it is not on npm, so this package carries it.
+import * as libvirt from "../../sdks/libvirt";
 import {
   type Cloud,
   type HostConfig,
@@ -16,6 +17,7 @@ import { readScript, scriptFile, sortedJson } from "../core/step";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
+import { scriptCommand } from "../core/paths";
 
 const GIB = 1024 ** 3;
 
@@ -52,7 +54,7 @@ export class Libvirt extends pulumi.ComponentResource {
     super("openstack-ha:hosts:Libvirt", name, {}, opts);
 
     const { cloud } = args;
-    const machine = localCommand(this, "libvirt-machine", { create: "scripts/vm/machine" });
+    const machine = localCommand(this, "libvirt-machine", { create: scriptCommand("vm/machine") });
     const image = this.image(machine);
     // A refusal comes before anything else is touched, so everything waits for every host's.
     const plans = new Map(cloud.hosts.map((host) => [host.name, this.plan(host, machine)]));
@@ -73,7 +75,7 @@ export class Libvirt extends pulumi.ComponentResource {
     const { image } = this.args.cloud.libvirt;
     if (image !== undefined) return image;
     const built = localCommand(this, "libvirt-image", {
-      create: "scripts/vm/build",
+      create: scriptCommand("vm/build"),
       environment: imageEnvironment(),
       dependsOn: [machine],
     });
@@ -86,7 +88,7 @@ export class Libvirt extends pulumi.ComponentResource {
       `libvirt-plan-${host.name}`,
       {
         // What the first run looks at is there later, and is ours.
-        create: "scripts/vm/host plan",
+        create: `${scriptCommand("vm/host")} plan`,
         update: "true",
         environment: { VM_SPEC: sortedJson(hostSpec(this.args, host)) },
         dependsOn: [machine],
@@ -115,7 +117,7 @@ export class Libvirt extends pulumi.ComponentResource {
     );
     const sweep = localCommand(this, `libvirt-sweep-${name}`, {
       create: "true",
-      delete: "scripts/vm/host sweep",
+      delete: `${scriptCommand("vm/host")} sweep`,
       environment: { VM_SPEC: sortedJson({ uri, pool: cloud.stack }) },
       dependsOn: [pool],
     });
@@ -229,7 +231,7 @@ export class Libvirt extends pulumi.ComponentResource {
       this,
       `libvirt-size-${host.name}`,
       {
-        create: "scripts/vm/host size",
+        create: `${scriptCommand("vm/host")} size`,
         environment: { VM_SPEC: sortedJson(sizeSpec(spec)) },
         dependsOn: [domain],
       },

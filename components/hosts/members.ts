@@ -26,12 +26,18 @@ export interface MemberRecord {
  */
 export class Member extends pulumi.ComponentResource {
   /** @param drained The step that moves its servers away, if it is to be drained. */
-  constructor(host: Host, ready: readonly pulumi.Resource[], drained: pulumi.Resource | undefined) {
+  constructor(
+    host: Host,
+    ready: readonly pulumi.Resource[],
+    drained: pulumi.Resource | undefined,
+    options: pulumi.ComponentResourceOptions,
+  ) {
     super(
       MEMBER,
       `${NAME}${host.name}`,
       {},
       {
+        ...options,
         // Pulumi deletes dependents first, so the host stays until this is deleted.
         dependsOn: [...ready, ...(drained ? [drained] : [])],
         protect: drained === undefined,

@@ -4,37 +4,60 @@ import type { Secrets } from "../secrets";
 import { asRoot, FREEZE, RUNNER, scriptFile, sortedJson } from "../core/document";
 import { retryDroppedConnection, withMachine } from "../core/step";
 import type { Host } from "./host";
+import type { Journal } from "../core/journal";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */
 
-export function installRunner(host: Host, parent: pulumi.Resource): pulumi.Resource {
-  return run(`base-runner-${host.name}`, host, "sh -s", runnerScript(), {
-    parent,
-    dependsOn: [...host.up],
-  });
+export function installRunner(
+  host: Host,
+  journal: Journal,
+  parent: pulumi.Resource,
+): command.remote.Command {
+  const script = runnerScript();
+  return run(
+    `base-runner-${host.name}`,
+    host,
+    journal,
+    "sh -s",
+    { stdin: script, plain: script },
+    {
+      parent,
+      dependsOn: [...host.up],
+    },
+  );
+}
+
+/** What a host is sent, and a text without secrets that changes with it. */
+export interface Sent {
+  readonly stdin: pulumi.Input<string>;
+  readonly plain: string;
 }
 
 /** The only resource of a host with secret input. */
 export function storeSecrets(
   host: Host,
-  document: pulumi.Output<string>,
+  journal: Journal,
+  document: Sent,
   options: pulumi.CustomResourceOptions,
-): pulumi.Resource {
-  return run(`base-secrets-${host.name}`, host, `${RUNNER} --secrets`, document, options);
+): command.remote.Command {
+  return run(`base-secrets-${host.name}`, host, journal, `${RUNNER} --secrets`, document, options);
 }
 
 function run(
   name: string,
   host: Host,
-  create: string,
-  stdin: pulumi.Input<string>,
+  journal: Journal,
+  program: string,
+  { stdin, plain }: Sent,
   options: pulumi.CustomResourceOptions,
-): pulumi.Resource {
+): command.remote.Command {
+  const create = asRoot(host, program);
   return new command.remote.Command(
     name,
     {
       connection: host.connection,
-      create: asRoot(host, create),
+      create,
+      ...journal.enter(name, create, plain),
       stdin,
       addPreviousOutputInEnv: false,
     },
@@ -48,8 +71,8 @@ function run(
 }
 
 /** Secrets with their versions, as the runner keeps them. */
-export function secretsDocument(secrets: Secrets, names: readonly string[]): pulumi.Output<string> {
-  return pulumi.secret(
+export function secretsDocument(secrets: Secrets, names: readonly string[]): Sent {
+  const stdin = pulumi.secret(
     pulumi
       .all(names.map((name) => secrets.value(name)))
       .apply((values) =>
@@ -63,6 +86,7 @@ export function secretsDocument(secrets: Secrets, names: readonly string[]): pul
         ),
       ),
   );
+  return { stdin, plain: JSON.stringify(names.map((name) => secrets.ref(name))) };
 }
 
 /** scripts/lib as one shell script that puts the runner on a host. */

@@ -11,9 +11,10 @@ import { SUITE } from "../hosts/created";
 import { BACKEND } from "./cinder/cinder";
 import { PHYSICAL_NETWORK } from "./ovn-chassis/ovn-chassis";
 import { apiOptions } from "./registration";
+import { scriptCommand, scriptPath } from "../core/paths";
 
 /** Where the test image is built. */
-const GUEST = path.join(__dirname, "..", "..", "scripts", "guest");
+const GUEST = scriptPath("guest");
 /** No limit. */
 const UNLIMITED = -1;
 
@@ -22,22 +23,27 @@ const UNLIMITED = -1;
  * try it with. Made through the cloud's API, and switched off by `content.enabled`.
  */
 export class Content extends pulumi.ComponentResource {
+  readonly externalNetworkId: pulumi.Output<string>;
+  /** Ids of what a first server needs. */
+  readonly ids: readonly pulumi.Output<string>[];
+
   /** @param apis Steps after which the APIs work. */
   constructor(context: Context, apis: readonly pulumi.Resource[]) {
-    super("openstack-ha:openstack:Content", "content");
+    super("openstack-ha:openstack:Content", "content", {}, context.inCloud);
 
     const { cloud } = context;
     const options = apiOptions(this, context, "content", apis);
-    if (cloud.content.testImage) this.testImage(cloud, options);
-    this.flavors(cloud, options);
-    this.externalNetwork(cloud, options);
-    this.volumeType(options);
+    const images = cloud.content.testImage ? [this.testImage(cloud, options)] : [];
+    const flavors = this.flavors(cloud, options);
+    const subnet = this.externalNetwork(cloud, options);
+    this.externalNetworkId = subnet.networkId;
+    this.ids = [...images, ...flavors, subnet, this.volumeType(options)].map(({ id }) => id);
     this.demo(context, options);
     this.registerOutputs({});
   }
 
   /** Debian's kernel with a root of a few MiB. */
-  private testImage(cloud: Cloud, options: pulumi.CustomResourceOptions): void {
+  private testImage(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource {
     const spec = sortedJson({ suite: SUITE, user: "debian" });
     const key = guestKey(spec);
     // The same on every machine that makes a plan; a link to the cache on the one that builds it.
@@ -45,14 +51,14 @@ export class Content extends pulumi.ComponentResource {
     const guest = new command.local.Command(
       "content-guest",
       {
-        create: `scripts/guest/provide ${folder}`,
+        create: `${scriptCommand("guest/provide")} ${folder}`,
         environment: { GUEST_SPEC: spec, GUEST_KEY: key },
         addPreviousOutputInEnv: false,
       },
       { parent: this, customTimeouts: { create: "20m", update: "20m" } },
     );
     const apis = options.dependsOn as pulumi.Resource[];
-    new openstack.images.Image(
+    return new openstack.images.Image(
       "content-image-test",
       {
         name: "test",
@@ -66,17 +72,21 @@ export class Content extends pulumi.ComponentResource {
     );
   }
 
-  private flavors(cloud: Cloud, options: pulumi.CustomResourceOptions): void {
-    for (const { name, vcpus, ramMiB, diskGiB } of cloud.content.flavors) {
-      new openstack.compute.Flavor(
-        `content-flavor-${name}`,
-        { name, vcpus, ram: ramMiB, disk: diskGiB, isPublic: true },
-        { ...options, deleteBeforeReplace: true },
-      );
-    }
+  private flavors(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource[] {
+    return cloud.content.flavors.map(
+      ({ name, vcpus, ramMiB, diskGiB }) =>
+        new openstack.compute.Flavor(
+          `content-flavor-${name}`,
+          { name, vcpus, ram: ramMiB, disk: diskGiB, isPublic: true },
+          { ...options, deleteBeforeReplace: true },
+        ),
+    );
   }
 
-  private externalNetwork(cloud: Cloud, options: pulumi.CustomResourceOptions): void {
+  private externalNetwork(
+    cloud: Cloud,
+    options: pulumi.CustomResourceOptions,
+  ): openstack.networking.Subnet {
     const { external } = cloud.networks;
     const network = new openstack.networking.Network(
       "content-network-external",
@@ -88,7 +98,7 @@ export class Content extends pulumi.ComponentResource {
       },
       options,
     );
-    new openstack.networking.Subnet(
+    return new openstack.networking.Subnet(
       "content-subnet-external",
       {
         name: "external",
@@ -103,8 +113,8 @@ export class Content extends pulumi.ComponentResource {
     );
   }
 
-  private volumeType(options: pulumi.CustomResourceOptions): void {
-    new openstack.blockstorage.VolumeTypeV3(
+  private volumeType(options: pulumi.CustomResourceOptions): pulumi.CustomResource {
+    return new openstack.blockstorage.VolumeTypeV3(
       "content-volume-type-ceph",
       { name: BACKEND, extraSpecs: { volume_backend_name: BACKEND }, isPublic: true },
       options,

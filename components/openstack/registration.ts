@@ -5,6 +5,7 @@ import type { Context } from "../core/deploy";
 import { type Frontend, isApi } from "../core/service";
 import { type ServiceName, servicesIn } from "../services";
 import { keystoneUrl, vipUrl } from "./oslo";
+import { removedServices } from "../core/removal";
 
 /** What an account of the cloud's own services may do: anything, and act for a user whose token has run out. */
 const SERVICE_ROLES = ["admin", "service"] as const;
@@ -28,7 +29,7 @@ export class Registration extends pulumi.ComponentResource {
     identity: readonly pulumi.Resource[],
     roles: pulumi.Output<Readonly<Record<string, string>>>,
   ) {
-    super("openstack-ha:openstack:Registration", "registration");
+    super("openstack-ha:openstack:Registration", "registration", {}, context.inCloud);
 
     const { cloud } = context;
     const options = apiOptions(this, context, "registration", identity);
@@ -45,6 +46,11 @@ export class Registration extends pulumi.ComponentResource {
         ...frontends.flatMap((frontend) => this.endpoints(cloud, frontend, options)),
       ]);
     }
+    // Data refers to an account by its id, as the trusts of Heat's stacks do. So it stays, without roles or a login.
+    for (const { name } of removedServices(context)) {
+      if (context.journal.has(`${ACCOUNT}${name}`))
+        user(context, name, { enabled: false }, options);
+    }
     this.registerOutputs({});
   }
 
@@ -54,17 +60,13 @@ export class Registration extends pulumi.ComponentResource {
   }
 
   private account(
-    { secrets }: Context,
+    context: Context,
     name: string,
     project: openstack.identity.Project,
     roles: pulumi.Output<Readonly<Record<string, string>>>,
     options: pulumi.CustomResourceOptions,
   ): pulumi.Resource[] {
-    const user = new openstack.identity.User(
-      `registration-user-${name}`,
-      { name, password: secrets.value(name), description: `Account of ${name}` },
-      options,
-    );
+    const { id: userId } = user(context, name, {}, options);
     return SERVICE_ROLES.map(
       (role) =>
         new openstack.identity.RoleAssignment(
@@ -72,7 +74,7 @@ export class Registration extends pulumi.ComponentResource {
           {
             projectId: project.id,
             roleId: roles.apply((ids) => ids[role] ?? missingRole(role)),
-            userId: user.id,
+            userId,
           },
           // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
           { ...options, ignoreChanges: ["roleId"] },
@@ -109,6 +111,22 @@ export class Registration extends pulumi.ComponentResource {
   }
 }
 
+/** Before a service's name, in that of its account's resource. */
+export const ACCOUNT = "registration-user-";
+
+function user(
+  { secrets }: Context,
+  name: string,
+  more: openstack.identity.UserArgs,
+  options: pulumi.CustomResourceOptions,
+): openstack.identity.User {
+  return new openstack.identity.User(
+    `${ACCOUNT}${name}`,
+    { name, password: secrets.value(name), description: `Account of ${name}`, ...more },
+    options,
+  );
+}
+
 function missingRole(role: string): never {
   throw new Error(
     `expected the role ${role} in Keystone, got none. Fix: run \`./cloud up\`, which bootstraps Keystone`,
@@ -127,27 +145,33 @@ export function apiOptions(
 ): pulumi.CustomResourceOptions {
   // It goes with the cloud: nothing is deleted through an API that is about to vanish.
   const machine = hosts[0]?.machine;
-  const provider = new openstack.Provider(
-    `${name}-provider`,
-    {
-      authUrl: keystoneUrl(cloud, "internal"),
-      endpointType: "internal",
-      // A VIP that moves while a request is under way is no reason to fail.
-      maxRetries: 5,
-      password: secrets.value("keystone-admin"),
-      projectDomainName: "Default",
-      region: cloud.region,
-      tenantName: "admin",
-      userDomainName: "Default",
-      userName: "admin",
-    },
-    { parent },
-  );
+  const provider = new openstack.Provider(`${name}-provider`, adminLogin({ cloud, secrets }), {
+    parent,
+  });
   return {
     parent,
     provider,
     dependsOn: [...dependsOn],
     ...(machine ? { deletedWith: machine } : {}),
+  };
+}
+
+/** How a provider logs in as the cloud's administrator. */
+export function adminLogin({
+  cloud,
+  secrets,
+}: Pick<Context, "cloud" | "secrets">): openstack.ProviderArgs {
+  return {
+    authUrl: keystoneUrl(cloud, "internal"),
+    endpointType: "internal",
+    // A VIP that moves while a request is under way is no reason to fail.
+    maxRetries: 5,
+    password: secrets.value("keystone-admin"),
+    projectDomainName: "Default",
+    region: cloud.region,
+    tenantName: "admin",
+    userDomainName: "Default",
+    userName: "admin",
   };
 }
 

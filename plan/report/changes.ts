@@ -85,7 +85,7 @@ function changeOf(step: PlanStep, hosts: ReadonlySet<string>): Change {
   const after = documentOf(newState);
   const name = nameOf(urn);
   const type = state?.type ?? urn.split("::").at(-2) ?? "";
-  // A host itself is part of nothing but the stack.
+  // A host itself is part of nothing but the cloud.
   const component = type === MEMBER ? "host" : state?.parent ? nameOf(state.parent) : name;
   const document = after ?? before;
   const host = document?.step.host ?? hostOf(name, type, hosts);

@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { remember } from "../../components/config/once";
 import type { Inputs, Plan, PlanStep, ResourceState } from "../plan";
-import { pulumi } from "../../cli/project/pulumi";
+import { pulumi } from "../../components/core/pulumi";
+import { CLOUD, withinCloud } from "../../components/core/state";
 
 /** What a program makes in an empty stack. */
 export interface Planned {
@@ -12,14 +13,16 @@ export interface Planned {
 
 /** The plan of Pulumi's for a cloud that was deployed from one program, and is changed to that of another. */
 export function compare(before: Planned, after: Planned): Plan {
-  const old = new Map(before.plan.steps.map(({ newState, urn }) => [urn, newState]));
+  // The cloud's aliases keep its resources when it gets another name or parent.
+  const identity = (urn: string): string => (urn.includes(`${CLOUD}::`) ? CLOUD : withinCloud(urn));
+  const old = new Map(before.plan.steps.map(({ newState, urn }) => [identity(urn), newState]));
   const replaced = new Set<string>();
   // What a resource depends on comes before it.
   const steps = after.plan.steps.map((step): PlanStep => {
     const { urn } = step;
-    const oldState = old.get(urn);
+    const oldState = old.get(identity(urn));
     if (!oldState || !step.newState) return step;
-    const was = before.inputs.get(urn) ?? {};
+    const was = before.inputs.get(oldState.urn) ?? {};
     const is = settled(after.inputs.get(urn), was);
     const newState = { ...step.newState, inputs: settled(step.newState.inputs, oldState.inputs) };
     const diffReasons = Object.keys({ ...was, ...is }).filter(
@@ -37,9 +40,9 @@ export function compare(before: Planned, after: Planned): Plan {
     const op = replace ? "replace" : diffReasons.length > 0 ? "update" : "same";
     return { op, urn, oldState, newState, diffReasons, replaceReasons };
   });
-  const kept = new Set(steps.map(({ urn }) => urn));
-  const deleted = [...old].flatMap(([urn, oldState]) =>
-    oldState && !kept.has(urn) ? [{ op: "delete", urn, oldState }] : [],
+  const kept = new Set(steps.map(({ urn }) => identity(urn)));
+  const deleted = [...old].flatMap(([key, oldState]) =>
+    oldState && !kept.has(key) ? [{ op: "delete", urn: oldState.urn, oldState }] : [],
   );
   return { ...after.plan, steps: [...steps, ...deleted] };
 }
@@ -62,9 +65,9 @@ interface Schema {
 const schemas = new Map<string, Schema>();
 
 /** Whether its provider replaces a resource for a change of this input. */
-function isFixed({ type }: ResourceState, input: string): boolean {
+function isFixed({ custom, type }: ResourceState, input: string): boolean {
   const provider = type.split(":")[0]!;
-  if (provider === "pulumi") return false;
+  if (provider === "pulumi" || custom === false) return false;
   const schema = remember(
     schemas,
     provider,

@@ -1,9 +1,10 @@
-import type { Impact } from "../../components/core/service";
+import type { Impact, Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
 import { MEMBER } from "../../components/hosts/members";
 import { secretsIn } from "../../components/core/step";
 import type { Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
+import { ACCOUNT } from "../../components/openstack/registration";
 
 /** What of a plan users or operators may notice, in the order in which it happens. Pure. */
 
@@ -113,8 +114,13 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   }
   // Draining a host stops the services that it loses.
   if (changes.some((each) => each.host === host && isDrain(each))) return [];
+  if (change.forgotten && becomesAbsent(host, changes)) return [ABSENT];
+  // The service comes back.
+  if (change.before?.step.stage === "stop") return [];
+  const removed = removedService(change, changes);
+  // Its component and its account need no line: the account stays.
+  if (removed) return change.before ? stopping(removed) : [];
   if (change.forgotten) {
-    if (becomesAbsent(host, changes)) return [ABSENT];
     return [
       {
         what: change.before ? `what ${change.component} has set up` : `what ${name} has made`,
@@ -125,6 +131,30 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
     ];
   }
   return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
+}
+
+/** The service that a deleted resource belongs to, if the cloud loses that service: it leaves Keystone's catalogue. */
+function removedService({ before, name }: Change, changes: readonly Change[]): Service | undefined {
+  const own = before?.step.service ?? name.replace(ACCOUNT, "");
+  const leaves = changes.some(
+    (each) => each.op === "delete" && each.name === `registration-service-${own}`,
+  );
+  return leaves ? SERVICES.find((each) => each.name === own) : undefined;
+}
+
+function stopping({ name, panels }: Service): Effect[] {
+  const notice =
+    "everyone who uses it. Its data and its account stay, for the day it is in `services` again";
+  const dashboard = {
+    what: "Apache",
+    how: "restarts",
+    notice: `the dashboard loses the pages of ${name}`,
+    turns: true,
+  };
+  return [
+    { what: name, how: "stops", notice, apiCallsMayFail: true },
+    ...(panels ? [dashboard] : []),
+  ];
 }
 
 /** The host loses even its first step, but stays a member of the cloud. */

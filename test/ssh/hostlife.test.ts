@@ -61,7 +61,7 @@ test.serial("a host that was not drained is not taken out: the preview says so",
   const preview = await pulumi("preview", options);
   t.not(preview.status, 0);
   for (const host of ["ctl4", "ctl5"])
-    t.regex(said(preview), new RegExp(`host-${host}\\W+cannot be deleted|${host}[^]*protected`));
+    t.regex(said(preview), new RegExp(`${host} \\(controller\\) can't be removed`));
   world.lab();
   // Nor by who makes no preview.
   const outcome = await pulumi("up", options);

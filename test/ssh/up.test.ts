@@ -1,12 +1,9 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
 import { plainSecrets } from "../../components/secrets";
 import { parsedCloud, readStackFile, set, type Options, SEED } from "../fixtures/config/fixtures";
 import { SERVICES, servicesIn } from "../../components/services";
 import { eventually } from "../../components/access/openstack";
-import { runAgain } from "../../components/guards/leftovers";
 import { nameOf } from "../../plan/plan";
 import { Project, tellTales, type Outcome } from "../engine/support/engine";
 import { resourceName, World, type Received } from "./support/world";
@@ -175,23 +172,14 @@ test.serial("a step that failed runs again if its change is taken back", async (
   world.order("fail", "haproxy-configure-ctl1");
   const failed = await up(changed, "--continue-on-error");
   t.not(failed.status, 0);
-  // As `./cloud up` does after a failure.
-  const file = path.join(project.folder, "state.json");
-  await project.pulumi("stack", "export", "--stack", STACK, "--file", file);
-  const state = JSON.parse(fs.readFileSync(file, "utf8")) as Parameters<typeof runAgain>[0];
-  const steps = state.deployment!.resources!.map(({ urn }) => urn);
-  runAgain(
-    state,
-    steps.filter((urn) => nameOf(urn) === "haproxy-configure-ctl1"),
-  );
-  fs.writeFileSync(file, JSON.stringify(state));
-  await project.pulumi("stack", "import", "--stack", STACK, "--file", file);
   world.received();
   const outcome = await up(applied);
   t.is(outcome.status, 0, outcome.stdout + outcome.stderr);
   t.deepEqual(
     world.received().map(resourceName).sort(),
-    ["ctl1", "ctl2", "ctl3"].map((host) => `haproxy-configure-${host}`),
+    ["configure", "start"].flatMap((stage) =>
+      ["ctl1", "ctl2", "ctl3"].map((host) => `haproxy-${stage}-${host}`),
+    ),
   );
   t.is((await up(applied)).status, 0);
   t.deepEqual(world.received(), []);

@@ -9,7 +9,8 @@ import { collect } from "../../components/core/process";
 import { healthWithin, problems } from "../../components/guards/health";
 import { stackCloud } from "../../cli/project/stack";
 import { ROOT } from "../../components/core/paths";
-import { stackOutputs, type Outputs } from "../../cli/project/state";
+import { stackOutputs } from "../../cli/project/state";
+import { type Outputs } from "../../components/core/outputs";
 
 /** A deployed lab for benches and tests: its hosts, their power, and clients that send requests all the time. */
 

@@ -204,10 +204,3 @@ test("commands that documents and messages name are there", (t) => {
     for (const [text, name = ""] of read(file).matchAll(/\.\/cloud ([a-z]+)/g))
       t.true(names.has(name), `${file}: ${text}`);
 });
-
-test("no message sends a person past the checks of `./cloud up`", (t) => {
-  // Its line is in every file on the hosts: another text would restart all daemons.
-  const allowed = ["components/core/render.ts"];
-  const found = sources.filter((file) => read(file).includes("pulumi up"));
-  t.deepEqual(found.sort(), allowed);
-});

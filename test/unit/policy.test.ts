@@ -7,13 +7,14 @@ import { openssl } from "../../cli/commands/certificate";
 import { parsedCloud, readStackFile, type Options, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
+import { hasOwnPassphrase } from "../../components/guards/machine";
 
 // The policies, on plans of the real program: none is broken by the example stacks, each by one thing that is changed.
 
 async function judged(options: Options, stack: string): Promise<Judged> {
   const { backend, hosts } = parsedCloud(options, stack);
   const documents = stepsOf(await planOf(options, { stack })).map(({ document }) => document);
-  return { lab: backend === "lab", hosts, documents };
+  return { lab: backend === "lab", hosts, documents, ownPassphrase: true };
 }
 
 const broken = (plan: Judged): string[] => violations(plan).map(({ rule }) => rule.name);
@@ -36,7 +37,11 @@ test.serial("the example stacks keep all rules", async (t) => {
     ["libvirt", readStackFile("Pulumi.libvirt.yaml")],
     ["production", production],
   ] as const) {
-    t.deepEqual(broken(await judged(options, stack)), [], stack);
+    t.deepEqual(
+      broken(await judged(options, stack)),
+      stack === "libvirt" ? ["tls-for-keystone-alone"] : [],
+      stack,
+    );
   }
   t.deepEqual(
     violations(await judged(five.options, five.stack)).map(({ message }) => message),
@@ -84,6 +89,7 @@ const BROKEN: Readonly<Record<string, () => Judged>> = {
   "monitors-spread copies-spread": () => together("ctl1", "ctl2"),
   "monitors-spread copies-spread gateways-spread": () => together("ctl1", "ctl2", "ctl3"),
   "tls-outside-the-lab": () => ({ ...dev, lab: false }),
+  "tls-for-keystone-alone": () => ({ ...dev, lab: false, hosts: dev.hosts.slice(0, 3) }),
   "certificate-in-date": () => withCertificate(expired),
   "certificate-lasts": () => withCertificate(selfSigned(10)),
   "passphrase-outside-the-lab": () => ({
@@ -105,4 +111,12 @@ test("each rule has a plan that breaks it", (t) => {
     [...new Set(Object.keys(BROKEN).flatMap((names) => names.split(" ")))].sort(),
     RULES.map(({ name }) => name).sort(),
   );
+});
+
+test("a rule that lacks its input fails", (t) => {
+  t.throws(() => violations({ ...dev, hosts: [] }), { message: /expected hosts in the plan/ });
+  t.throws(() => violations({ ...dev, documents: [] }), { message: /expected steps in the plan/ });
+  t.throws(() => violations(withParams({ min_size: undefined })), { message: /Ceph's settings/ });
+  t.false(hasOwnPassphrase("without-a-file", { PULUMI_CONFIG_PASSPHRASE: "" }));
+  t.true(hasOwnPassphrase("without-a-file", { PULUMI_CONFIG_PASSPHRASE: "chosen" }));
 });

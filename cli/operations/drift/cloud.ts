@@ -1,5 +1,4 @@
 import { sortedJson } from "../../../components/core/step";
-import { runPulumi } from "../../project/pulumi";
 import {
   BLINDED,
   failure,
@@ -10,7 +9,9 @@ import {
   type ResourceState,
 } from "../../../plan/plan";
 import { type Finding, type HostScan, timed } from "./scan";
-import { ROOT } from "../../../components/core/paths";
+import { runPulumi } from "../../../components/core/pulumi";
+import { skipping } from "../../../components/guards/skip";
+import { CLOUD, withinCloud } from "../../../components/core/state";
 
 /** What is in the cloud's API and other than it was applied, as the engine's own plan says after it has read it. */
 
@@ -27,16 +28,37 @@ export async function scanApi(
   resources: readonly ResourceState[],
 ): Promise<HostScan> {
   return timed("cloud", resources.length, async () => {
-    const targets = resources.flatMap(({ urn }) => ["--target", urn]);
-    const plan = await previewed(["--refresh", "--stack", stack, ...targets]);
+    const plan = await previewed([
+      "--refresh",
+      "--stack",
+      stack,
+      ...targeting("--target", resources),
+    ]);
     return { findings: findingsInCloud(plan, resources) };
   });
+}
+
+/**
+ * Flags that select resources. In a state of version 0.4 they are not below the cloud's component yet, so the pattern matches them
+ * at both places, and that component has to be created.
+ */
+export function targeting(
+  flag: "--target" | "--target-replace",
+  resources: readonly { readonly urn: string }[],
+): string[] {
+  return [
+    ...["--target", `**${CLOUD}::*`],
+    ...resources.flatMap(({ urn }) => [flag, `**${withinCloud(urn)}`]),
+  ];
 }
 
 /** @throws Error with what pulumi complained about. */
 export async function previewed(args: readonly string[]): Promise<Plan> {
   const limit = ["timeout", String(PREVIEW_SECONDS)];
-  const outcome = await runPulumi(ROOT, process.env, limit, ["preview", "--json", ...args]);
+  const outcome = await runPulumi(["preview", "--json", ...args], {
+    wrapper: limit,
+    env: skipping("policies"),
+  });
   if (outcome.status === 124) throw new Error(`pulumi preview took over ${PREVIEW_SECONDS} s`);
   if (outcome.status !== 0) throw new Error(`pulumi preview failed: ${failure(outcome)}`);
   return parsePlan(outcome.stdout);
@@ -44,11 +66,11 @@ export async function previewed(args: readonly string[]): Promise<Plan> {
 
 /** What somebody has changed or removed; not what the configuration wants otherwise since it was applied. */
 export function findingsInCloud({ steps }: Plan, applied: readonly ResourceState[]): Finding[] {
-  const known = new Map(applied.map((each) => [each.urn, each]));
+  const known = new Map(applied.map((each) => [withinCloud(each.urn), each]));
   // One that is replaced is in the plan once for each of its halves.
   const seen = new Set<string>();
   return steps.flatMap((step): Finding[] => {
-    const before = known.get(step.urn);
+    const before = known.get(withinCloud(step.urn));
     if (!before || QUIET.has(step.op) || seen.has(step.urn)) return [];
     seen.add(step.urn);
     const at = { host: "cloud", step: nameOf(step.urn), kind: "resource" } as const;

@@ -1,8 +1,9 @@
-import { PARALLEL } from "../../project/pulumi";
 import { BLINDED, nameOf, type Plan, type ResourceState } from "../../../plan/plan";
-import { execute, STDERR } from "../../../components/core/process";
-import { previewed } from "./cloud";
+import { previewed, targeting } from "./cloud";
 import type { Repair, RepairPlan } from "./plan";
+import { PARALLEL, runPulumi } from "../../../components/core/pulumi";
+import { SKIPPABLE, skipping } from "../../../components/guards/skip";
+import { CLOUD, withinCloud } from "../../../components/core/state";
 
 /**
  * Running steps again through the engine. A step has nothing to delete, so to replace one is to run it: what it is made of
@@ -30,15 +31,15 @@ export function previewProblem(
   state: readonly ResourceState[],
   plan: RepairPlan,
 ): string | undefined {
-  const wanted = new Set(plan.steps.map(({ urn }) => urn));
-  const applied = new Map(state.map((each) => [each.urn, each]));
+  const wanted = new Set(plan.steps.map(({ urn }) => withinCloud(urn)));
+  const applied = new Map(state.map((each) => [withinCloud(each.urn), each]));
   for (const { op, urn, newState } of steps) {
-    if (op === "same") continue;
-    if (!wanted.has(urn))
+    if (op === "same" || newState?.type === CLOUD) continue;
+    if (!wanted.has(withinCloud(urn)))
       return `the repair would also ${op} ${nameOf(urn)}. Fix: run \`./cloud up\` first`;
     const planned = newState?.inputs?.stdin;
     if (planned === undefined || planned === BLINDED) continue;
-    if (planned !== applied.get(urn)?.inputs?.stdin) {
+    if (planned !== applied.get(withinCloud(urn))?.inputs?.stdin) {
       return (
         `${nameOf(urn)} has changes that \`up\` has not applied yet. ` +
         "Fix: run `./cloud preview`, then `./cloud up`"
@@ -51,17 +52,20 @@ export function previewProblem(
 /** Run the steps; then, with an API that works again, put right what is in it. */
 export async function applyPlan(stack: string, { steps, resources }: RepairPlan): Promise<void> {
   if (steps.length) await up(stack, ["--parallel", String(PARALLEL), ...replacing(steps)]);
-  if (resources.length)
-    await up(stack, ["--refresh", ...resources.flatMap(({ urn }) => ["--target", urn])]);
+  if (resources.length) await up(stack, ["--refresh", ...targeting("--target", resources)]);
 }
 
 /** The person sees pulumi's own output. Standard output is for what was found, also as JSON. */
 async function up(stack: string, args: readonly string[]): Promise<void> {
-  const options = ["--non-interactive", "--yes", "--skip-preview", "--suppress-outputs"];
-  if ((await execute("pulumi", ["up", ...options, "--stack", stack, ...args], STDERR)) !== 0)
-    throw new Error("pulumi failed: see the error above");
+  const options = ["--yes", "--skip-preview", "--suppress-outputs"];
+  const { status } = await runPulumi(["up", ...options, "--stack", stack, ...args], {
+    // A repair brings back what was applied, on hosts that may be unhealthy. A scan follows it.
+    env: skipping(...SKIPPABLE),
+    onOutput: (data) => process.stderr.write(data),
+  });
+  if (status !== 0) throw new Error("pulumi failed: see the error above");
 }
 
 function replacing(steps: readonly Repair[]): string[] {
-  return steps.flatMap(({ urn }) => ["--target-replace", urn]);
+  return targeting("--target-replace", steps);
 }

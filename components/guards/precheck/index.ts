@@ -1,6 +1,5 @@
 import {
   type Cloud,
-  parseSource,
   presentHosts,
   refuseMissingPasswords,
   type Source,
@@ -10,24 +9,24 @@ import { placeOf } from "../../config/errors";
 import { plainSecrets, sshKeyPair } from "../../secrets";
 import { type Access, gather } from "./gather";
 import { type Finding, judge, type KeyOf } from "./judge";
-import { knownHosts } from "../host-life";
-import { stackSource } from "../../../cli/project/stack";
 import { columns, plural } from "../../core/text";
 import { NAMESPACE } from "../../core/paths";
-import { stackSecrets, stackState } from "../../../cli/project/state";
+import type { KnownHost } from "../host-life";
 
 /** Look at all hosts at once for what would stop a deployment, changing nothing. */
-export async function precheck(stack: string): Promise<Finding[]> {
-  const source = stackSource(stack);
-  const whole = parseSource(source, { project: NAMESPACE, stack });
+export async function precheck(
+  whole: Cloud,
+  source: Source,
+  secrets: StackSecrets,
+  known: readonly KnownHost[],
+): Promise<Finding[]> {
   const cloud = { ...whole, hosts: presentHosts(whole.hosts) };
-  const secrets = stackSecrets(stack);
-  refuseMissingPasswords({ project: NAMESPACE, stack }, cloud, secrets.secrets);
+  refuseMissingPasswords(cloud, cloud, secrets.secrets);
   return judge(
     cloud,
     await gather(cloud, access(cloud, secrets)),
     keyOf(source),
-    knownHosts(stackState(stack)).map(({ name }) => name),
+    known.map(({ name }) => name),
   );
 }
 

@@ -2,9 +2,10 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { linkProject, ownEnvironment, runPulumi } from "../../../cli/project/pulumi";
 import type { Outcome as Ended } from "../../../components/core/process";
 import { stackFileText, type Options, SEED } from "../../fixtures/config/fixtures";
+import { runPulumi } from "../../../components/core/pulumi";
+import { linkProject, ownEnvironment } from "../../../cli/project/room";
 
 /** The real engine on this program, in a project folder, a state backend and a lab's folder of a test's own. */
 
@@ -57,7 +58,7 @@ export class Project {
   /** Runs pulumi; a wrapper comes before it on the command line. */
   async run(wrapper: readonly string[], ...args: readonly string[]): Promise<Outcome> {
     const started = Date.now();
-    const ended = await runPulumi(this.work, this.environment, wrapper, args);
+    const ended = await runPulumi(args, { folder: this.work, env: this.environment, wrapper });
     return { ...ended, milliseconds: Date.now() - started };
   }
 

@@ -2,12 +2,16 @@ import { Deployment } from "../../../components/core/deploy";
 import { Libvirt } from "../../../components/hosts/libvirt";
 import { loadCloud } from "../../../components/config";
 import { Secrets } from "../../../components/secrets";
+import { Journal } from "../../../components/core/journal";
 
 // The first host of a stack on libvirt, up to and including its base: what fits a small machine without KVM.
 const { hosts, ...rest } = loadCloud();
 const cloud = { ...rest, hosts: hosts.slice(0, 1) };
 const secrets = new Secrets(cloud);
 const machines = new Libvirt("libvirt", { cloud, secrets });
-new Deployment({ cloud, secrets, hosts: machines.hosts }).on("base.configure");
+const journal = new Journal({ resources: [], pending: [] });
+new Deployment({ cloud, secrets, journal, inCloud: {}, hosts: machines.hosts }).on(
+  "base.configure",
+);
 
 export = { key: secrets.value("ssh-deployer") };

@@ -15,10 +15,9 @@ export function commandLine(
   world: Pick<World, "enter">,
   ...args: readonly string[]
 ): CommandLine {
-  const node = [process.execPath, "--preserve-symlinks", "--preserve-symlinks-main"];
   const [program, ...rest] = [
     ...world.enter,
-    ...["env", "-C", project.work, ...node, "--require", "tsx/cjs", "cli/main.ts", ...args],
+    ...["env", "-C", project.work, process.execPath, "cli/openstack-ha.js", ...args],
   ];
   return { program: program!, args: rest, options: { env: project.environment } };
 }

@@ -6,6 +6,7 @@ import * as http from "node:http";
 const [address, port, region] = process.argv.slice(2) as [string, string, string];
 const url = `http://${address}:${port}/v3`;
 const projects = new Map<string, Record<string, unknown>>();
+let created = 0;
 
 function answer(request: http.IncomingMessage, body: string): [status: number, body?: unknown] {
   const [, , kind, id] = (request.url ?? "").split(/[/?]/);
@@ -39,8 +40,12 @@ function answer(request: http.IncomingMessage, body: string): [status: number, b
       },
     ];
   }
+  if (request.url === "/v3/projects" && method === "GET")
+    return [200, { projects: [...projects.values()] }];
   if (kind === "projects" && method === "POST") {
     const { project } = JSON.parse(body) as { project: Record<string, unknown> };
+    if ([...projects.values()].some(({ name }) => name === project.name))
+      return [409, { error: { code: 409, title: "Conflict" } }];
     const made = {
       domain_id: "default",
       parent_id: "default",
@@ -48,7 +53,7 @@ function answer(request: http.IncomingMessage, body: string): [status: number, b
       is_domain: false,
       tags: [],
       ...project,
-      id: `project-${projects.size + 1}`,
+      id: `project-${++created}`,
     };
     projects.set(made.id, made);
     return [201, { project: made }];

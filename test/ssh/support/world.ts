@@ -43,6 +43,7 @@ export class World {
     this.folder = path.join(project.folder, "world");
     fs.mkdirSync(this.folder);
     for (const each of ["received", "orders"]) fs.mkdirSync(this.at(each));
+    this.online();
   }
 
   /** @param runner Hosts have the real runner, in a folder of each host's own: it brings files and secrets, and runs no script. */
@@ -62,9 +63,22 @@ export class World {
     return ["nsenter", "--target", String(this.holder), "--net", "--mount", "--"];
   }
 
-  /** Has a host do something else than well, once: `fail` a step, or `drop` its connection. */
-  order(what: "fail" | "drop", step: string): void {
+  /** Has a host do something else than well, once: `fail` a step, `stall` in it, or `drop` its connection. */
+  order(what: "fail" | "drop" | "stall", step: string): void {
     fs.writeFileSync(this.at(`orders/${what}-${step}`), "");
+  }
+
+  /** Has one check fail, such as `mariadb-ctl1`, or none. For hosts without the runner. */
+  unhealthy(check = ""): void {
+    fs.writeFileSync(this.at("unhealthy"), check);
+  }
+
+  /** The hosts that Pacemaker reports as online. */
+  online(...hosts: readonly string[]): void {
+    fs.writeFileSync(
+      this.at("cluster"),
+      hosts.map((name) => `<node name="${name}" online="true">`).join(""),
+    );
   }
 
   /** All that the hosts were sent since it was asked last, in order of its beginning. */
@@ -150,14 +164,22 @@ exec sleep infinity`,
     const answer = this.program(
       `answer-${name}`,
       `#!/bin/bash
+# A shell would drop the comment.
+SSH_ORIGINAL_COMMAND=\${SSH_ORIGINAL_COMMAND%% #*}
 began=$(date +%s%N)
 document=$(cat)
+if [[ $SSH_ORIGINAL_COMMAND == *--check && ${String(this.hasRunner)} == false ]]; then
+  exec jq --arg sick "$(cat ${this.at("unhealthy")} 2>/dev/null)" 'map(.step | {service, stage, host, facts: [],
+    differences: [select("\\(.service)-\\(.host)" == $sick) | {kind: "health", what: .service, found: "it was ordered to be unhealthy"}]})' <<<"$document"
+fi
+[[ $SSH_ORIGINAL_COMMAND != crm_mon* ]] || exec cat ${this.at("cluster")}
 what=$(jq -r '.step // empty | "\\(.service)-\\(.stage)"' <<<"$document" 2>/dev/null)
 [[ $what ]] || what=\${SSH_ORIGINAL_COMMAND// /_}
 order() { [[ -e ${this.at("orders")}/$1-$what-${name} ]] && rm ${this.at("orders")}/$1-$what-${name}; }
 note=$(mktemp ${this.at("received")}/XXXXXXXX)
 echo "${name} $what $began $(date +%s%N)" >"$note"
 if order drop; then kill -KILL $PPID; sleep 1; fi
+if order stall; then timeout 120 tail --pid=$PPID -f /dev/null; fi
 if order fail; then
   echo "$what on ${name}: expected success, got the order to fail; run it again" >&2
   exit 1

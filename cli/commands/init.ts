@@ -1,0 +1,112 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+import { pulumi } from "../../components/core/pulumi";
+import { projectFiles, type Site } from "../operations/site";
+import { useToolchain } from "../project/environment";
+import { createSeed } from "../project/state";
+
+interface Options {
+  readonly backend: Site["backend"];
+  readonly keystoneOnly?: boolean;
+  readonly name?: string;
+  readonly secretsProvider?: string;
+}
+
+const IGNORED = ["node_modules/", ".cloud/"];
+
+/** Writes a project into the working directory, and creates its first stack. If that fails, it leaves no file. */
+export function run(
+  stack: string,
+  { backend, keystoneOnly = false, name, secretsProvider }: Options,
+): void {
+  const folder = process.cwd();
+  const site = {
+    backend,
+    keystoneOnly,
+    stack,
+    name: name ?? path.basename(folder).replace(/[^\w.-]+/g, "-"),
+  };
+  checkNames(site);
+  const files = Object.entries(projectFiles(site));
+  checkFolder(files.map(([file]) => file));
+  useToolchain(backend);
+
+  const made: string[] = [];
+  try {
+    for (const [file, text] of files) {
+      made.push(fs.mkdirSync(path.dirname(file), { recursive: true }) ?? file);
+      fs.writeFileSync(file, text, { mode: text.startsWith("#!") ? 0o755 : 0o644 });
+    }
+    const provider = secretsProvider === undefined ? [] : ["--secrets-provider", secretsProvider];
+    // It is the project's only stack, so plain pulumi may as well have it selected.
+    pulumi(["stack", "init", stack, ...provider], "", { folder });
+    createSeed(stack, { folder });
+  } catch (error) {
+    for (const each of made) fs.rmSync(each, { recursive: true, force: true });
+    if (!(error as Error).message.includes("already exists")) throw error;
+    throw new Error(
+      `Pulumi's state has a project ${site.name} with a stack ${stack} already. Fix: choose another name: --name NAME`,
+      { cause: error },
+    );
+  }
+  ignoreInGit();
+  console.log(`wrote ${[...files.map(([file]) => file), ".gitignore"].join(", ")}\n`);
+  console.log(nextSteps(site, secretsProvider === undefined).join("\n"));
+}
+
+function checkNames({ name, stack }: Site): void {
+  if (!/^\w[\w.-]{0,99}$/.test(name))
+    throw new Error(
+      `--name: expected up to 100 letters, digits and _.-, got ${JSON.stringify(name)}. Fix: use a name such as my-cloud`,
+    );
+  // It becomes a part of the names of interfaces, hosts and virtual machines.
+  if (!/^[a-z][a-z0-9-]{0,19}$/.test(stack))
+    throw new Error(
+      `--stack: expected up to 20 lower-case letters, digits and hyphens, got ${JSON.stringify(stack)}. Fix: use a name such as production`,
+    );
+}
+
+function checkFolder(files: readonly string[]): void {
+  const taken = files.filter((file) => fs.existsSync(file));
+  if (taken.length > 0)
+    throw new Error(
+      `this folder has ${taken.join(", ")} already. Fix: run init in a new folder. For one more stack, or to add the cloud to a program, see ${path.relative(".", path.join(PACKAGE, "docs/package.md"))}`,
+    );
+  if (
+    !fs.existsSync("package.json") ||
+    !fs.readFileSync("package.json", "utf8").includes(`"${NAMESPACE}"`)
+  )
+    throw new Error(
+      `expected ${NAMESPACE} in this folder's package.json, got none. Fix: run npm init -y, then npm install with its tarball or git URL`,
+    );
+}
+
+function ignoreInGit(): void {
+  const lines = fs.existsSync(".gitignore")
+    ? fs.readFileSync(".gitignore", "utf8").trimEnd().split(/\r?\n/)
+    : [];
+  const missing = IGNORED.filter((each) => !lines.includes(each));
+  fs.writeFileSync(".gitignore", `${[...lines, ...missing].join("\n")}\n`);
+}
+
+function nextSteps({ backend, keystoneOnly, stack }: Site, hasPassphrase: boolean): string[] {
+  const guide = (page: string): string => path.relative(".", path.join(PACKAGE, "docs", page));
+  const first = {
+    lab: "To build the lab, run as root:",
+    libvirt: `Prepare the hypervisor as ${guide("libvirt.md")} says. Then run:`,
+    inventory: `Describe your servers in Pulumi.${stack}.yaml, as ${guide("bare-metal.md")} says. Then run:`,
+  }[backend];
+  const file = process.env.PULUMI_CONFIG_PASSPHRASE_FILE;
+  return [
+    `Pulumi.${stack}.yaml has the encrypted seed of all passwords.${hasPassphrase ? ` Back up its passphrase${file ? `: ${file}` : "."}` : ""}`,
+    "",
+    first,
+    ...(stack === "dev" ? [] : [`  export STACK=${stack}`]),
+    ...(backend === "libvirt" && !keystoneOnly
+      ? [`  ./cloud certificate self-sign tls/${stack}.pem    # and the commands that it prints`]
+      : []),
+    '  eval "$(./cloud env)"',
+    "  pulumi up",
+  ];
+}

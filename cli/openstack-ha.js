@@ -1,0 +1,3 @@
+#!/usr/bin/env node
+require("../components/register.js");
+require("./main.ts");

@@ -1,0 +1,62 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { parseDocument, stringify, type YAMLMap, type YAMLSeq } from "yaml";
+import type { Cloud } from "../../components/config";
+import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+
+/** The files of a site's new project. */
+
+export interface Site {
+  /** Of the Pulumi project. */
+  readonly name: string;
+  readonly stack: string;
+  readonly backend: Cloud["backend"];
+  readonly keystoneOnly: boolean;
+}
+
+const STACK_FILES: Readonly<Record<Cloud["backend"], string>> = {
+  lab: "cli/templates/lab.yaml",
+  libvirt: "cli/templates/libvirt.yaml",
+  inventory: "Pulumi.production.example.yaml",
+};
+/** The example for bare metal names it, so that it can be previewed before it is filled in. */
+const CERTIFICATE = "tls/production.example.pem";
+const WORKFLOW = ".github/workflows/preview.yml";
+const COMMENT_WORKFLOW = ".github/workflows/preview-comment.yml";
+
+/** Texts by path. */
+export function projectFiles(site: Site): Record<string, string> {
+  return {
+    "Pulumi.yaml": stringify({ name: site.name }) + read("cli/templates/project.yaml"),
+    [`Pulumi.${site.stack}.yaml`]: stackFile(site),
+    "index.ts": read("cli/templates/index.ts"),
+    "tsconfig.json": read("cli/templates/typescript.json"),
+    cloud: read("cli/templates/cloud"),
+    [WORKFLOW]: read(WORKFLOW).replace(/stack: \[.*\]/, `stack: ["${site.stack}"]`),
+    [COMMENT_WORKFLOW]: read(COMMENT_WORKFLOW),
+    ...(site.backend === "inventory" ? { [CERTIFICATE]: read(CERTIFICATE) } : {}),
+  };
+}
+
+function stackFile({ backend, keystoneOnly }: Site): string {
+  const text = read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
+  return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
+#
+# All options are in node_modules/${NAMESPACE}/docs/options.md. To check this file: ./cloud config check
+${keystoneOnly ? controllersAlone(text) : text}`;
+}
+
+function controllersAlone(text: string): string {
+  const document = parseDocument(text);
+  const hosts = document.getIn(["config", `${NAMESPACE}:hosts`]) as YAMLSeq<YAMLMap>;
+  hosts.items = hosts.items.filter((host) =>
+    (host.get("roles") as YAMLSeq).toJSON().includes("controller"),
+  );
+  for (const host of hosts.items)
+    host.set("roles", document.createNode(["controller"], { flow: true }));
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+}
+
+function read(file: string): string {
+  return fs.readFileSync(path.join(PACKAGE, file), "utf8");
+}

@@ -1,0 +1,144 @@
+import * as openstack from "@pulumi/openstack";
+import * as pulumi from "@pulumi/pulumi";
+import { dashboardUrl } from "../cli/operations/tempest-conf";
+import { type Cloud, type CloudOptions, loadCloud, loadSource, loadStackSecrets } from "./config";
+import { type Deployed, Deployment } from "./core/deploy";
+import { Journal } from "./core/journal";
+import { type CloudOutputs, outputs } from "./core/outputs";
+import { currentState, failAtEnd, forOperator, hasEngine, whenInterrupted } from "./core/runtime";
+import { CLOUD, type State } from "./core/state";
+import { Guards } from "./guards";
+import { interrupted } from "./guards/messages";
+import { hosts } from "./hosts/backend";
+import { adminLogin } from "./openstack/registration";
+import { Secrets } from "./secrets";
+import { hasCompute } from "./services";
+
+/** The options of docs/options.md. Secrets stay in the stack file, where Pulumi encrypts them. */
+export type OpenStackCloudArgs = CloudOptions;
+
+/** The runs of Pulumi that have a cloud. A test has several in one process. */
+const declared = new WeakSet<object>();
+
+/**
+ * A highly available OpenStack cloud: configuration ─▶ guards ─▶ hosts ─▶ services (components/services.ts) ─▶ health check.
+ *
+ * A stack has one. Its secrets and ids derive from the stack's name, never from the component's.
+ */
+export class OpenStackCloud extends pulumi.ComponentResource {
+  /** All options with their defaults filled in, and no secret. */
+  readonly configuration: Cloud;
+  /** Addresses, hosts and keys. */
+  readonly outputs: CloudOutputs;
+  /** Keystone's public address. */
+  readonly authUrl: pulumi.Output<string>;
+  /** Undefined without compute hosts. */
+  readonly dashboardUrl: pulumi.Output<string | undefined>;
+  /** Secret: the password of the user `admin`. */
+  readonly adminPassword: pulumi.Output<string>;
+
+  // Private to JavaScript too: Pulumi copies all other fields to the stack's outputs if a program exports the cloud.
+  readonly #deployed: Deployed;
+  readonly #login: openstack.ProviderArgs;
+  #provider: openstack.Provider | undefined;
+
+  /** @param args Default: the options of the stack file. */
+  constructor(name: string, args?: OpenStackCloudArgs, opts: pulumi.ComponentResourceOptions = {}) {
+    const { cloud, state, guards } = prepare(args);
+    // Every resource waits for its parent, so nothing reaches the engine until the guards have passed.
+    let open!: (passed: Promise<void>) => void;
+    const gate = new Promise<void>((resolve) => (open = resolve));
+    // Another name or parent must not make it another cloud.
+    const aliases = state.resources.filter(({ type }) => type === CLOUD).map(({ urn }) => urn);
+    super(
+      CLOUD,
+      name,
+      {},
+      pulumi.mergeOptions(opts, { aliases, dependsOn: gate.then<pulumi.Resource[]>(() => []) }),
+    );
+
+    // Until version 0.4, these components were directly below the stack.
+    const inCloud = { parent: this, aliases: [{ parent: pulumi.rootStackResource }] };
+    const secrets = new Secrets(cloud);
+    const journal = new Journal(state);
+    const context = { cloud, secrets, journal, inCloud, hosts: hosts(cloud, secrets, inCloud) };
+    this.#deployed = new Deployment(context).all();
+    this.#login = adminLogin(context);
+
+    this.configuration = cloud;
+    const planned = outputs(context);
+    // A refused rotation must not put the new secrets into the stack's outputs.
+    const gated = (secret: pulumi.Output<string>): pulumi.Output<string> =>
+      secret.apply((value) => gate.then(() => value));
+    this.outputs = {
+      ...planned,
+      adminPassword: gated(planned.adminPassword),
+      sshPrivateKey: gated(planned.sshPrivateKey),
+    };
+    this.authUrl = pulumi.output(this.outputs.authUrl);
+    this.dashboardUrl = pulumi.output(hasCompute(cloud) ? dashboardUrl(cloud) : undefined);
+    this.adminPassword = this.outputs.adminPassword;
+    // None of these may wait for a step: the journal has to be in the state before the first one.
+    this.registerOutputs({ ...planned, configuration: cloud, journal: journal.entries });
+
+    open(
+      this.#guard(guards, journal, planned).catch((error: unknown) => {
+        throw forOperator(error);
+      }),
+    );
+  }
+
+  /** Logged in as `admin`. A resource with this provider is created when the cloud works, and deleted before it. */
+  get provider(): openstack.Provider {
+    this.#provider ??= new openstack.Provider("admin", this.#login, {
+      parent: this,
+      dependsOn: [...this.#deployed.last],
+    });
+    return this.#provider;
+  }
+
+  /** The network `external`, for a router's gateway. */
+  get externalNetworkId(): pulumi.Output<string> {
+    const { content } = this.#deployed;
+    if (content) return content.externalNetworkId;
+    throw new pulumi.RunError(
+      "externalNetworkId: the cloud has no external network. Fix: add compute hosts, and leave content.enabled on",
+    );
+  }
+
+  /** Ends when the steps may begin. */
+  async #guard(guards: Guards | undefined, journal: Journal, planned: CloudOutputs): Promise<void> {
+    const { content, steps } = this.#deployed;
+    guards?.checkRules(steps);
+    if (!guards || pulumi.runtime.isDryRun()) return;
+    whenInterrupted(interrupted("pulumi up"));
+    const values = await new Promise<pulumi.Unwrap<CloudOutputs>>((resolve) =>
+      pulumi.output(planned).apply(resolve),
+    );
+    await guards.beforeSteps(values);
+    // The output of a step that failed or was left out is unknown, and then this doesn't run.
+    pulumi
+      .all([...steps.map(({ stdout }) => stdout), ...(content?.ids ?? [])])
+      .apply(() => guards.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
+  }
+}
+
+/** Reads the configuration and the state, and refuses what follows from these two alone. */
+function prepare(args?: OpenStackCloudArgs): { cloud: Cloud; state: State; guards?: Guards } {
+  try {
+    const run = pulumi.runtime.getMonitor() ?? {};
+    if (declared.has(run))
+      throw new Error(
+        "expected one OpenStackCloud in a stack, got two, which would share their secrets. Fix: give each cloud its own stack",
+      );
+    declared.add(run);
+    const cloud = loadCloud(args);
+    const state = currentState();
+    if (!hasEngine()) return { cloud, state };
+    const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state);
+    guards.checkChange();
+    return { cloud, state, guards };
+  } catch (error) {
+    throw forOperator(error);
+  }
+}

@@ -1,0 +1,63 @@
+import { digest } from "./render";
+import { CLOUD, nameOf, type ResourceState, type State } from "./state";
+
+/** By the step's name: the digest of its input, and the number of its run if it had to be repeated. */
+export type Entries = Readonly<Record<string, string>>;
+
+/**
+ * What an update is about to send to the hosts. It is in the state before the first step begins (docs/decisions/0039).
+ *
+ * Pulumi keeps the inputs of a step's last success. If an operator takes back a change whose step failed or was cut off, Pulumi sees no
+ * difference, and the host keeps half of that change. The journal shows that the last update wanted something else.
+ */
+export class Journal {
+  readonly entries: Record<string, string> = {};
+  private readonly applied: ReadonlyMap<string, ResourceState>;
+  /** Undefined before the first update that keeps a journal. */
+  private readonly last: Entries | undefined;
+  private readonly cutOff: ReadonlySet<string>;
+  private readonly lastFinished: boolean;
+
+  constructor({ resources, pending }: State) {
+    this.applied = new Map(resources.map((each) => [nameOf(each.urn), each]));
+    this.last = resources.find(({ type }) => type === CLOUD)?.outputs?.journal as
+      Entries | undefined;
+    this.cutOff = new Set(
+      pending.filter(({ type }) => type === "updating").map(({ resource }) => nameOf(resource.urn)),
+    );
+    this.lastFinished = Object.entries(this.last ?? {}).every(([name, entry]) => {
+      const stdin = this.applied.get(name)?.inputs?.stdin;
+      return typeof stdin === "string" ? entry.startsWith(digest(stdin)) : stdin !== undefined;
+    });
+  }
+
+  /** Whether the state has a resource of this name. */
+  has(name: string): boolean {
+    return this.applied.has(name);
+  }
+
+  /** Whether a step of the plan runs for the first time. */
+  get hasNewSteps(): boolean {
+    return Object.keys(this.entries).some((name) => !this.has(name));
+  }
+
+  /**
+   * Enters a step.
+   * @param input What it sends; of secrets, their names and versions.
+   * @returns one more input of the step, which differs from the state's if the step has to be repeated.
+   */
+  enter(name: string, command: string, input: string): { update?: string } {
+    const wanted = digest(input);
+    const { stdin, update = "" } = this.applied.get(name)?.inputs ?? {};
+    const [planned, plannedRun = "1"] = this.last?.[name]?.split(" ") ?? [];
+    const [, appliedRun = "1"] = / # run (\d+)/.exec(update as string) ?? [];
+    const wantedOther = this.last ? planned !== wanted : this.cutOff.has(name);
+    // Encrypted input can't be compared. The steps that use its secrets change with it, so they show whether it arrived.
+    const mayLookDone =
+      typeof stdin === "object" ? !this.lastFinished || planned === undefined : stdin === input;
+    const run =
+      Math.max(Number(plannedRun), Number(appliedRun)) + Number(wantedOther && mayLookDone);
+    this.entries[name] = run === 1 ? wanted : `${wanted} ${run}`;
+    return run === 1 ? {} : { update: `${command} # run ${run}, after an unfinished update` };
+  }
+}

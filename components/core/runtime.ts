@@ -1,0 +1,45 @@
+import * as fs from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
+import { readState, type State } from "./state";
+
+/** The program's dealings with the Pulumi that runs it. */
+
+/** False under `pulumi.runtime.setMocks`, where there is neither a state nor a host. */
+export function hasEngine(): boolean {
+  return pulumi.runtime.getEngine() !== undefined;
+}
+
+/** The state of the stack that is being previewed or updated, as the last update left it. */
+export function currentState(): State {
+  if (!hasEngine()) return { resources: [], pending: [] };
+  return readState(`${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`);
+}
+
+/** An error for the operator, as the class that Pulumi prints without a stack. A TypeError and its like is a bug, and keeps it. */
+export function forOperator(error: unknown): unknown {
+  if (!(error instanceof Error && error.name === "Error")) return error;
+  // Once the program's module has returned, Pulumi prints the stack of that class, too.
+  return Object.assign(new pulumi.RunError(error.message), { stack: error.message });
+}
+
+/** The exit code of a program that has logged its error. */
+const LOGGED = 32;
+
+/** Fails the update at its end. After an exception, Pulumi would leave out the deletions of a change that is otherwise applied. */
+export async function failAtEnd(error: unknown): Promise<void> {
+  process.once("exit", () => (process.exitCode = LOGGED));
+  await pulumi.log.error(error instanceof Error ? error.message : String(error));
+}
+
+/** Prints a line if Pulumi ends the program, as it does at Ctrl-C. */
+export function whenInterrupted(line: string): void {
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      try {
+        fs.writeSync(process.stderr.fd, `${line}\n`);
+      } finally {
+        process.kill(process.pid, signal);
+      }
+    });
+  }
+}

@@ -1,0 +1,87 @@
+import { pulumi } from "./pulumi";
+
+/** A stack's state (`pulumi stack export`), as far as the program and the commands read it. */
+
+/** The type of the component `OpenStackCloud`. */
+export const CLOUD = "openstack-ha:index:OpenStackCloud";
+
+export interface State {
+  readonly resources: readonly ResourceState[];
+  readonly pending: readonly Pending[];
+}
+
+/** What pulumi had begun when it was killed. */
+export interface Pending {
+  /** `creating`, `updating` … */
+  readonly type: string;
+  readonly resource: ResourceState;
+}
+
+export interface ResourceState {
+  readonly urn: string;
+  readonly type: string;
+  readonly id?: string;
+  readonly custom?: boolean;
+  readonly protect?: boolean;
+  /** It was replaced, and is still to be deleted. */
+  readonly delete?: boolean;
+  /** It was deleted, and its replacement is still to be created. */
+  readonly pendingReplacement?: boolean;
+  readonly inputs?: Inputs;
+  readonly outputs?: Inputs;
+  readonly parent?: string;
+  readonly provider?: string;
+  readonly dependencies?: readonly string[];
+  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
+  readonly deletedWith?: string;
+  readonly replacementTrigger?: unknown;
+  readonly replaceWith?: readonly string[];
+}
+
+export type Inputs = Readonly<Record<string, unknown>>;
+
+/** The last part of a URN. */
+export function nameOf(urn: string): string {
+  return urn.split("::").at(-1) ?? urn;
+}
+
+/** A URN without its stack, and without the cloud's component and those above it: what stays when the cloud gets another parent. */
+export function withinCloud(urn: string): string {
+  return urn
+    .replace(/^urn:pulumi:.*?::.*?::/, "")
+    .split(`${CLOUD}$`)
+    .at(-1)!;
+}
+
+/** Whether a resource is the cloud's, and not one that a site's program declares beside it. */
+export function isOfCloud({ urn }: Pick<ResourceState, "urn">): boolean {
+  return withinCloud(urn).startsWith("openstack-ha:");
+}
+
+/**
+ * What was applied last. It takes no lock, so the program can read it while it runs.
+ * @param secrets Decrypt them, which needs the passphrase.
+ */
+export function readState(stack: string, { secrets = false } = {}): State {
+  const text = pulumi([
+    "stack",
+    "export",
+    "--stack",
+    stack,
+    ...(secrets ? ["--show-secrets"] : []),
+  ]);
+  const { deployment } = JSON.parse(text, secrets ? unwrapped : undefined) as {
+    deployment: { resources?: ResourceState[]; pending_operations?: Pending[] } | null;
+  };
+  return {
+    resources: (deployment?.resources ?? []).filter((each) => !each.delete),
+    pending: deployment?.pending_operations ?? [],
+  };
+}
+
+/** An exported state wraps each secret. */
+function unwrapped(_key: string, value: unknown): unknown {
+  return typeof value === "object" && value !== null && "plaintext" in value
+    ? JSON.parse(value.plaintext as string)
+    : value;
+}

@@ -1,0 +1,195 @@
+import * as fs from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
+import { writeCredentials } from "../access/credentials";
+import { OpenStack } from "../access/openstack";
+import { sshConfig } from "../access/ssh";
+import type { Cloud, Source, StackSecrets } from "../config";
+import type { StepDocument } from "../core/document";
+import type { Outputs } from "../core/outputs";
+import { scriptPath } from "../core/paths";
+import { collect } from "../core/process";
+import type { State } from "../core/state";
+import { labOwner } from "../hosts/lab-owner";
+import { keystoneUrl } from "../openstack/oslo";
+import { certificateKey, checkPair } from "./certificate";
+import { firstServers } from "./first-server";
+import { healthWithin, table as healthTable } from "./health";
+import { type HostLife, hostLife, type KnownHost, knownHosts, objections } from "./host-life";
+import { removeLeftovers } from "./leftovers";
+import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
+import { lostSeed, PHASE, REFUSED } from "./messages";
+import { precheck, table as findingsTable } from "./precheck";
+import { violations } from "./rules";
+import { healthySeconds, type Skippable, skipped } from "./skip";
+
+/** The program has no terminal to ask for its width. */
+const COLUMNS = 120;
+
+/** What keeps a cloud safe, in the order in which it runs. docs/guards.md describes it for operators. */
+export class Guards {
+  private readonly known: readonly KnownHost[];
+  private readonly life: HostLife;
+  private readonly skipped = skipped();
+  private readonly healthySeconds = healthySeconds();
+
+  constructor(
+    private readonly cloud: Cloud,
+    private readonly source: Source,
+    private readonly secrets: StackSecrets,
+    private readonly state: State,
+  ) {
+    this.known = knownHosts(state.resources);
+    this.life = hostLife(this.known, cloud);
+  }
+
+  /** Compares the configuration with the state. It connects to no host. */
+  checkChange(): void {
+    const { cloud, known, life, secrets } = this;
+    if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
+    checkPair(cloud, certificateKey(cloud, secrets));
+    refuse(life.refusals);
+    for (const line of life.lines) void pulumi.log.info(line);
+  }
+
+  /** Judges the planned steps by the rules. It connects to no host. */
+  checkRules(steps: readonly { readonly document: string }[]): void {
+    if (!this.runs("policies")) return;
+    const { backend, hosts, stack } = this.cloud;
+    const found = violations({
+      lab: backend === "lab",
+      hosts,
+      documents: steps.map(({ document }) => JSON.parse(document) as StepDocument),
+      ownPassphrase: hasOwnPassphrase(stack),
+    });
+    const of = (severity: string): string[] =>
+      found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
+    for (const message of of("advisory")) void pulumi.log.warn(message);
+    if (of("mandatory").length > 0) throw new Error(of("mandatory").join("\n"));
+  }
+
+  /** Before the first step of an update: asks the hosts, and clears away what an interrupted update left. */
+  async beforeSteps(outputs: Outputs): Promise<void> {
+    const { cloud, known } = this;
+    refuse([...proxyRefusals(cloud), ...(known.length === 0 ? parallelRefusals(cloud) : [])]);
+    if (cloud.backend === "lab") await this.resumeLab();
+    if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
+    await this.checkQuorum(outputs);
+    await this.repair(outputs);
+    status(`${PHASE}deploy`);
+  }
+
+  /**
+   * After the last step of an update.
+   * @param hasNewSteps A lab that has something new is tested with servers.
+   */
+  async afterSteps(outputs: Outputs, hasNewSteps: boolean): Promise<void> {
+    const { cloud, life } = this;
+    if (!this.runs("health")) return;
+    status(`${PHASE}credentials`);
+    await pulumi.log.info(writeCredentials(cloud, outputs));
+    status(`${PHASE}health`);
+    const health = await healthWithin(cloud, this.healthySeconds, status);
+    await pulumi.log.info(healthTable(cloud, health, Number(process.env.COLUMNS) || COLUMNS));
+    if (health.some(({ ok }) => !ok))
+      throw new Error(
+        "the change is applied, but the cloud is not healthy. Fix: see the failed checks, then ./cloud status",
+      );
+    if (
+      cloud.backend === "lab" &&
+      (hasNewSteps || life.rebuilt.length > 0) &&
+      this.runs("first-server")
+    ) {
+      status(`${PHASE}test servers`);
+      // Node may not trust the CA of the public address.
+      await firstServers(
+        cloud,
+        () => this.login(outputs, cloud.tls ? "internal" : "public"),
+        status,
+      );
+    }
+  }
+
+  private runs(guard: Skippable): boolean {
+    return !this.skipped.includes(guard);
+  }
+
+  /** The state says that the lab's hosts exist; only this machine knows whether they run. One that is reinstalled or absent stays off. */
+  private async resumeLab(): Promise<void> {
+    const { hosts, stack } = this.cloud;
+    const owner = labOwner(stack);
+    if (owner === undefined) return;
+    if (owner !== pulumi.getProject())
+      refuse([
+        `the project ${owner} has a lab named ${stack} on this machine. Fix: destroy that lab, or use a stack with another name and other networks`,
+      ]);
+    const off = [...this.life.rebuilt, ...hosts.filter(({ state }) => state === "absent")];
+    const done = await collect(scriptPath("lab/lab"), [
+      "resume",
+      stack,
+      ...off.map(({ name }) => name),
+    ]);
+    if (done.status !== 0) refuse([`the lab's hosts did not start: ${done.stderr.trim()}`]);
+    status(done.stdout.trim());
+  }
+
+  private async precheck(): Promise<void> {
+    status(`${PHASE}precheck`);
+    const findings = await precheck(this.cloud, this.source, this.secrets, this.known);
+    await pulumi.log.info(findingsTable(this.cloud, findings));
+    if (findings.some(({ level }) => level === "error"))
+      throw new Error(
+        "the precheck found errors, and no host was changed. Fix: correct them, and check with ./cloud precheck",
+      );
+  }
+
+  /** A host is reinstalled only if the others can do without it. */
+  private async checkQuorum(outputs: Outputs): Promise<void> {
+    const { cloud, life } = this;
+    if (life.rebuilt.length === 0) return;
+    // Those of the last update are better: this one may rotate the keys.
+    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    const reasons: string[] = [];
+    for (const host of life.rebuilt)
+      reasons.push(
+        ...(await objections(cloud, host).catch((error: unknown) => [(error as Error).message])),
+      );
+    refuse(reasons);
+  }
+
+  private async repair(outputs: Outputs): Promise<void> {
+    try {
+      const removed = await removeLeftovers(this.cloud.stack, this.state, () =>
+        this.login(outputs, "internal"),
+      );
+      for (const name of removed)
+        await pulumi.log.info(`removed ${name}, left by an interrupted run`);
+    } catch (error) {
+      // This update may be what repairs the API.
+      await pulumi.log.warn(
+        `${(error as Error).message}. The next up removes what an interrupted one left`,
+      );
+    }
+  }
+
+  private login(
+    { adminPassword: password }: Outputs,
+    vip: "internal" | "public",
+  ): Promise<OpenStack> {
+    return OpenStack.login({
+      authUrl: keystoneUrl(this.cloud, vip),
+      user: "admin",
+      password,
+      project: "admin",
+      vip,
+    });
+  }
+}
+
+function refuse(reasons: readonly string[]): void {
+  if (reasons.length > 0) throw new Error([REFUSED, ...reasons].join("\n"));
+}
+
+/** A line of progress, which Pulumi leaves out of its summary. */
+function status(line: string): void {
+  void pulumi.log.info(line, undefined, undefined, true);
+}

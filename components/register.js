@@ -1,0 +1,2 @@
+// The package is TypeScript that tsx compiles on load (docs/decisions/0040). A project's Pulumi.yaml loads this for its own index.ts.
+require("tsx/cjs");

@@ -1,0 +1,11 @@
+# shellcheck shell=bash
+# stop, of a service that was removed: its units don't run, and don't start at the next boot. Nothing is deleted.
+
+mapfile -t units < <(param units)
+units_disabled "${units[@]}"
+for unit in "${units[@]}"; do
+  state=$(systemctl is-active "$unit") || true
+  [[ $state == inactive || $state == failed ]] || change "stopped $unit" systemctl stop "$unit"
+  # A daemon may end with an error when it is stopped, and a failed unit makes its host unhealthy.
+  ! systemctl is-failed --quiet "$unit" || change "reset $unit" systemctl reset-failed "$unit"
+done
