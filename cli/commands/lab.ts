@@ -1,17 +1,7 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
+import { scriptPath } from "../../components/core/paths";
 import { execute } from "../../components/core/process";
-
-/** Whether the stack's lab is on this machine. */
-export function hasLab(stack: string): boolean {
-  const folder = process.env.OPENSTACK_HA_STATE ?? "/var/lib/openstack-ha";
-  return fs.existsSync(path.join(folder, "labs", stack, "lab.json"));
-}
-
-/** @param except Hosts that stay off. */
-export function resume(stack: string, except: readonly string[] = []): Promise<number> {
-  return execute("scripts/lab/lab", ["resume", stack, ...except]);
-}
+import { labOwner } from "../../components/hosts/lab-owner";
+import { projectName } from "../project/name";
 
 export function run(
   stack: string,
@@ -19,6 +9,9 @@ export function run(
   verb: "power" | "prune" | "resume",
   ...args: readonly string[]
 ): Promise<number> {
-  if (verb === "prune") return execute("scripts/lab/lab", ["prune"]);
-  return verb === "resume" ? resume(stack) : execute("scripts/lab/lab", [verb, stack, ...args]);
+  if (verb === "prune") return execute(scriptPath("lab/lab"), [verb]);
+  const owner = labOwner(stack) ?? projectName();
+  if (owner !== projectName())
+    throw new Error(`the lab ${stack} belongs to the project ${owner}. Fix: run the command there`);
+  return execute(scriptPath("lab/lab"), [verb, stack, ...args]);
 }

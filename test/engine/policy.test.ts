@@ -21,7 +21,9 @@ test.after.always(() => {
 
 async function preview(name: string, cloud: Options, seed: boolean): Promise<Outcome> {
   const file = await project[seed ? "seededFile" : "configFile"](STACK, name, cloud);
-  return project.pulumi(
+  // The program would refuse before the pack is asked.
+  return project.run(
+    ["env", "OPENSTACK_HA_SKIP=policies"],
     ...["preview", "--stack", STACK, "--config-file", file],
     ...["--policy-pack", path.join(REPOSITORY, "policy")],
   );

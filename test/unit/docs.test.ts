@@ -201,6 +201,6 @@ const sources = ["cli", "components", "plan", "policy", "scripts", "tools"]
 test("commands that documents and messages name are there", (t) => {
   const names = new Set(program.commands.map((command) => command.name()));
   for (const file of [...documents, ...sources])
-    for (const [text, name = ""] of read(file).matchAll(/\.\/cloud ([a-z]+)/g))
+    for (const [text, name = ""] of read(file).matchAll(/\.\/cloud ([a-z][a-z-]*)/g))
       t.true(names.has(name), `${file}: ${text}`);
 });
