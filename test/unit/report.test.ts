@@ -467,7 +467,8 @@ test("explain proposes the closest name, or the services and hosts", (t) => {
 // ---- What the rules say -----------------------------------------------------------------------------------------
 
 test("broken rules stand in the report, mandatory ones first", (t) => {
-  const judged = { lab: false, documents: [], ownPassphrase: false };
+  const documents = [{ step: { service: "base", stage: "configure", host: "cmp1" } }];
+  const judged = { lab: false, documents, ownPassphrase: false };
   const hosts = [{ name: "cmp1", roles: ["compute"] as const, failureDomain: "a" }];
   const text = report({ steps: [] }, { ...STACK, violations: violations({ ...judged, hosts }) });
   t.regex(text, /^## `dev`: `up` refuses this change\n\n\*\*`tls-outside-the-lab`\*\*\.\n/);

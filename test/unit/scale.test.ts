@@ -62,7 +62,9 @@ async function workOf(computeHosts: number): Promise<Work> {
 
 /** The program is loaded again for each plan, and then gets a configuration whose list of hosts counts. */
 function countHosts(work: Work): () => void {
-  const loaded = require.cache[require.resolve("../../config")]!;
+  const loaded = require.cache[require.resolve("../../components/config")]!;
+  for (const file of ["main.js", "index.ts", "cloud.ts"])
+    Reflect.deleteProperty(require.cache, require.resolve(`../../components/${file}`));
   const original = loaded.exports as typeof config;
   loaded.exports = {
     ...original,

@@ -1,0 +1,109 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { PACKAGE } from "../../components/core/paths";
+import manifest from "../../package.json";
+import { nameOf, parsePlan } from "../../plan/plan";
+import { programOfGuide, Site } from "../support/site";
+
+// The packed files in a site's folder, up to the preview. The suite `package` installs them by npm, and deploys.
+
+const PREVIEW = 'eval "$(./cloud env)"; pulumi preview';
+const INIT = "node_modules/openstack-ha/cli/openstack-ha.js init";
+
+const packer = new Site();
+const tarball = packer.pack();
+test.after.always(() => {
+  packer.remove();
+});
+
+/** With links to the declared dependencies alone, so that it needs no registry. */
+async function installed(t: ExecutionContext) {
+  const site = new Site();
+  t.teardown(() => {
+    site.remove();
+  });
+  site.write("package.json", JSON.stringify({ dependencies: { "openstack-ha": tarball } }));
+  await site.run(
+    `mkdir -p node_modules/{openstack-ha,@pulumi}; tar -xf ${tarball} -C node_modules/openstack-ha --strip-components 1`,
+  );
+  for (const name of [
+    "@types",
+    ...Object.keys({ ...manifest.dependencies, ...manifest.peerDependencies }),
+  ])
+    fs.symlinkSync(
+      path.join(PACKAGE, "node_modules", name),
+      path.join(site.folder, "node_modules", name),
+    );
+  return site;
+}
+
+test("the guide's program has the right types, and its server waits for the cloud", async (t) => {
+  const site = await installed(t);
+  await site.run(INIT);
+  t.regex(site.read("Pulumi.dev.yaml"), /openstack-ha:seed:\n +secure: /);
+  t.regex(site.read(".github/workflows/preview.yml"), /stack: \["dev"\]/);
+  site.write("index.ts", programOfGuide("Declare projects and servers"));
+  site.write("arguments.ts", programOfGuide("Pass the options as arguments"));
+  site.write("web-key.pub", "ssh-ed25519 AAAA");
+  await site.run(`${PACKAGE}/node_modules/.bin/tsc`);
+  const text = await site.run(`${PREVIEW} --json`);
+  const states = new Map(parsePlan(text).steps.map(({ urn, newState }) => [nameOf(urn), newState]));
+  const awaited = states.get("admin")!.dependencies!.map(nameOf);
+  for (const name of [
+    "nova-compute-start-cmp1",
+    "content-image-test",
+    "registration-endpoint-nova-internal",
+  ])
+    t.true(awaited.includes(name), name);
+  t.is(
+    states.get("lab-host-ctl1")!.inputs!.create,
+    "node_modules/openstack-ha/scripts/lab/lab host",
+  );
+  t.false(JSON.stringify([...states.values()].map((each) => each?.inputs)).includes(site.outside));
+  const again = await site.attempt(INIT);
+  t.is(again.status, 2);
+  t.regex(again.said, /this folder has Pulumi\.yaml, .* already/);
+});
+
+for (const flags of [
+  "--backend inventory",
+  "--backend inventory --keystone-only",
+  "--backend libvirt",
+]) {
+  test(`init ${flags} writes a valid stack`, async (t) => {
+    const site = await installed(t);
+    await site.run(`${INIT} ${flags} -s production`);
+    const { backend, hosts } = JSON.parse(
+      await site.run("./cloud config check --json -s production"),
+    ) as { backend: string; hosts: unknown[] };
+    t.is(backend, flags.split(" ")[1]!);
+    t.is(hosts.length === 3, flags.endsWith("only"));
+  });
+}
+
+test("an init that fails leaves no file", async (t) => {
+  const site = await installed(t);
+  const { status, said } = await site.attempt(`${INIT} --secrets-provider none`);
+  t.is(status, 2);
+  t.regex(said, /unknown secrets provider/);
+  t.deepEqual(fs.readdirSync(site.folder), ["node_modules", "package.json"]);
+});
+
+test("the commands see a cloud that is defined in code, and don't edit it", async (t) => {
+  const site = await installed(t);
+  await site.run(INIT);
+  site.write(
+    "Pulumi.dev.yaml",
+    site
+      .read("Pulumi.dev.yaml")
+      .replace(/^ {2}openstack-ha:region[^]*(?=^ {2}openstack-ha:seed)/m, ""),
+  );
+  site.write("index.ts", programOfGuide("Pass the options as arguments"));
+  t.regex(await site.run("./cloud preview"), /\+ keystone-start {2}ctl1 ctl2 ctl3$/m);
+  const edit = await site.attempt("./cloud config set haproxy.fall 3");
+  t.is(edit.status, 2);
+  t.regex(edit.said, /arguments of OpenStackCloud/);
+  site.write("index.ts", `${site.read("index.ts")}new OpenStackCloud("second");`);
+  t.regex((await site.attempt(PREVIEW)).said, /expected one OpenStackCloud in a stack, got two/);
+});

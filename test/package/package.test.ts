@@ -1,0 +1,63 @@
+import test, { type ExecutionContext } from "ava";
+import { eventually } from "../../components/access/openstack";
+import { PACKAGE } from "../../components/core/paths";
+import { programOfGuide, Site } from "../support/site";
+
+// docs/package.md as a site follows it: npm installs the package into an empty folder, and plain pulumi builds a real lab.
+
+const PULUMI = 'eval "$(./cloud env -s site)"; pulumi';
+
+async function newSite(t: ExecutionContext, source: (site: Site) => string, flags = "") {
+  t.timeout(60 * 60_000);
+  const site = new Site();
+  await site.run(`npm init -y; npm install --ignore-scripts ${source(site)}`);
+  await site.run(`npx --no-install openstack-ha init -s site ${flags}`, true);
+  // Beside a person's own lab.
+  site.write("Pulumi.site.yaml", site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.89."));
+  t.teardown(async () => {
+    await site.run("./cloud destroy -s site", true);
+    site.remove();
+  });
+  return site;
+}
+
+test.serial("from a git URL: a cloud with Keystone alone, and a project in it", async (t) => {
+  const site = await newSite(t, () => `git+file://${PACKAGE}`, "--keystone-only");
+  site.write(
+    "index.ts",
+    `import * as openstack from "@pulumi/openstack";
+${site.read("index.ts")}
+export const { id } = new openstack.identity.Project("research", {}, { provider: cloud.provider });`,
+  );
+  const said = await site.run(`${PULUMI} up --yes`, true);
+  t.regex(said, /all \d+ checks passed/);
+  t.log(/^Duration: .*/m.exec(said)?.[0]);
+  const id = (await site.run(`${PULUMI} stack output id`)).trim();
+  t.is(
+    await site.run(
+      `./cloud ssh -s site ctl2 "mariadb -BNe \\"SELECT LEFT(name, 8) FROM keystone.project WHERE id='${id}'\\""`,
+    ),
+    "research\n",
+  );
+  await site.run(`${PULUMI} up --yes --expect-no-changes; ./cloud drift -s site`);
+});
+
+test.serial(
+  "from a tarball: a whole cloud, and a server of the same program answers",
+  async (t) => {
+    const site = await newSite(t, (each) => each.pack());
+    site.write("index.ts", programOfGuide("Declare projects and servers"));
+    await site.run('ssh-keygen -q -t ed25519 -N "" -f web-key');
+    const said = await site.run(`${PULUMI} up --yes`, true);
+    t.regex(said, /all \d+ checks passed/);
+    t.log(/^Duration: .*/m.exec(said)?.[0]);
+    const address = (await site.run(`${PULUMI} stack output address`)).trim();
+    const ssh = `ssh -i web-key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o ConnectTimeout=20`;
+    t.regex(
+      await eventually("the server", 400, () => site.run(`${ssh} debian@${address} hostname`)),
+      /^web/,
+    );
+    await site.run(`${PULUMI} preview --expect-no-changes`);
+    t.regex(await site.run("./cloud dashboard -s site"), /^password +\w{32}$/m);
+  },
+);
