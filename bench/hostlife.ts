@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Document, parseDocument } from "yaml";
-import { withHostOption } from "../cli/commands/host";
+import { planHostEdit } from "../cli/project/stack-edit";
 import { nodeState } from "../components/guards/host-life";
 import { eventually } from "../components/access/openstack";
 import { program } from "../tools/program";
@@ -48,7 +48,7 @@ async function main(): Promise<void> {
 
     const moves = await servers.boot("moves", added);
     await servers.reached(moves);
-    edit(stack, (text) => withHostOption(text, added, "state", "drained"));
+    edit(stack, () => planHostEdit(stack, added, "state", "drained").after);
     const pinger = new Pinger(moves.floating);
     pinger.start();
     const event = Date.now();
@@ -64,7 +64,7 @@ async function main(): Promise<void> {
 
     await loseForGood(lab, lost);
     const rebuild = (cloud.hosts.find(({ name }) => name === lost)?.rebuild ?? 1) + 1;
-    edit(stack, (text) => withHostOption(text, lost, "rebuild", String(rebuild)));
+    edit(stack, () => planHostEdit(stack, lost, "rebuild", rebuild).after);
     await table.up(`replace ${lost}`, stays.floating);
   });
 }

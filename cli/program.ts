@@ -55,7 +55,8 @@ function command(usage: string, summary: string, parent = program): Command {
       const load = createRequire(__filename);
       const { stack, ...options } = made.opts<{ stack: string }>();
       const { enter } = load("./project/environment") as typeof environment;
-      if (!(await enter(stack, file))) return;
+      // Most of `config` works without Pulumi.
+      if (file !== "config" && !(await enter(stack, file))) return;
       const { run } = load(`./commands/${file}`) as { readonly run: Run };
       const args = [...verb, ...(made.processedArgs as unknown[])];
       process.exitCode = Number((await run(stack, options, ...args)) ?? 0);
@@ -113,12 +114,14 @@ command("precheck", "check existing servers for what would stop a deployment")
   .option("--public-key", "print the key that the servers have to accept")
   .option(...JSON_);
 const config = group("config", "read and change the stack's options");
+command("check", "validate the options, and print them with all defaults", config).option(...JSON_);
 command("get [option]", "print one option of the stack file, or all", config).option(...JSON_);
 command(
   "set <option> [value]",
   "set an option; the value can come from standard input",
   config,
 ).option("--secret", "encrypt it");
+command("unset <option>", "remove an option, so that its default applies", config);
 const certificate = group("certificate", "certificates for the public address");
 for (const [usage, summary] of [
   ["request", "print a request for a certificate authority (PKCS #10)"],

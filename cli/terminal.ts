@@ -17,7 +17,7 @@ export function announce({
 
 /** @throws Error that lists the hosts. */
 export function knownHost(cloud: Cloud, name: string): HostConfig {
-  const host = cloud.hosts.find((each) => each.name === name);
+  const host = cloud.hosts.find((each) => [each.name, each.fullName].includes(name.toLowerCase()));
   if (host) return host;
   const names = cloud.hosts.map((each) => each.name).join(", ");
   throw new Error(`${cloud.stack} has no host ${name}. Fix: choose from ${names}`);

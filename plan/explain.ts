@@ -19,7 +19,7 @@ interface Subject {
 export function explain(subject: Subject, name: string): string {
   const entry = servicesIn(subject.cloud).find((each) => each.name === name);
   if (entry) return explainService(subject, entry);
-  const host = subject.cloud.hosts.find((each) => each.name === name);
+  const host = subject.cloud.hosts.find((each) => [each.name, each.fullName].includes(name));
   if (host) return explainHost(subject, host);
   const step = subject.plan.steps.find(({ urn }) => nameOf(urn) === name);
   if (step) return explainResource(subject, step);

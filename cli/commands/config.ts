@@ -1,27 +1,90 @@
-import { spawnSync } from "node:child_process";
-import { execute, STDERR } from "../../components/core/process";
+import { stringify } from "yaml";
+import { ConfigError, isSecretOption } from "../../components/config";
+import { formatPath } from "../../components/config/errors";
+import { execute } from "../../components/core/process";
+import { setOption, unsetOption } from "../operations/config/change";
+import { checked } from "../operations/config/check";
+import { optionPath } from "../operations/config/option-path";
+import { FOUND_PROBLEM } from "../program";
+import { enter } from "../project/environment";
+import { stackSource } from "../project/stack";
+import { keyFor } from "../project/stack-write";
+import { ensureStack } from "../project/state";
+import { openStackFile } from "../project/stack-file";
 
 interface Options {
   readonly json?: boolean;
   readonly secret?: boolean;
 }
 
+type Verb = "check" | "get" | "set" | "unset";
+
+/** Sets Pulumi up only for what needs it: `get`, secrets, and keys of other namespaces. */
 export async function run(
   stack: string,
+  options: Options,
+  verb: Verb,
+  name?: string,
+  value?: string,
+): Promise<number> {
+  process.env.STACK = stack;
+  if (verb === "check") return check(stack, options);
+  const option = name === undefined ? undefined : optionPath(stack, name);
+  const block = String(option?.[0]);
+  const needsPulumi = !option || verb === "get" || (verb === "set" && isSecretOption(block));
+  if (needsPulumi && !(await enter(stack, "config"))) return Number(process.exitCode);
+  if (!option || verb === "get") {
+    const key = option
+      ? keyFor(openStackFile(stack), block) + formatPath(option).slice(block.length)
+      : name;
+    return byPulumi(stack, options, verb, key, value);
+  }
+  if (verb === "set") await setOption(stack, option, value, options.secret);
+  else unsetOption(stack, option);
+  return 0;
+}
+
+function check(stack: string, { json }: Options): number {
+  const result = checked(stack, () => stackSource(stack));
+  if (result instanceof ConfigError) {
+    if (json)
+      console.log(
+        JSON.stringify({ errors: result.lines, warnings: [], configuration: null }, null, 2),
+      );
+    else console.error(`error: ${result.message}`);
+    return FOUND_PROBLEM;
+  }
+  const { cloud: configuration, warnings } = result;
+  if (json) {
+    console.log(JSON.stringify({ errors: [], warnings, configuration }, null, 2));
+  } else {
+    process.stdout.write(stringify(configuration, { aliasDuplicateObjects: false, lineWidth: 0 }));
+    for (const line of warnings) console.error(`warning: ${line}`);
+  }
+  return 0;
+}
+
+function byPulumi(
+  stack: string,
   { json, secret }: Options,
-  verb: "get" | "set",
-  option?: string,
+  verb: Verb,
+  key?: string,
   value?: string,
 ): Promise<number> {
   // The first command on a new stack can be this one.
-  if (spawnSync("pulumi", ["stack", "--show-name", "--stack", stack]).status !== 0) {
-    const status = await execute("pulumi", ["stack", "init", stack, "--no-select"], STDERR);
-    if (status !== 0) return status;
-  }
+  ensureStack(stack);
   const flags = ["--stack", stack, ...(json ? ["--json"] : []), ...(secret ? ["--secret"] : [])];
   // Pulumi takes whole numbers for numbers, and decimals for text.
   if (!secret && /^-?\d+\.\d+$/.test(value ?? "")) flags.push("--type", "float");
-  if (option === undefined) return await execute("pulumi", ["config", ...flags]);
+  if (key === undefined) return execute("pulumi", ["config", ...flags]);
   const values = value === undefined ? [] : [value];
-  return await execute("pulumi", ["config", verb, ...flags, "--path", "--", option, ...values]);
+  return execute("pulumi", [
+    "config",
+    verb === "unset" ? "rm" : verb,
+    ...flags,
+    "--path",
+    "--",
+    key,
+    ...values,
+  ]);
 }

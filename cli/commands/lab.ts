@@ -2,6 +2,7 @@ import { scriptPath } from "../../components/core/paths";
 import { execute } from "../../components/core/process";
 import { labOwner } from "../../components/hosts/lab-owner";
 import { projectName } from "../project/name";
+import { shortName } from "../../components/config/hosts";
 
 export function run(
   stack: string,
@@ -13,5 +14,5 @@ export function run(
   const owner = labOwner(stack) ?? projectName();
   if (owner !== projectName())
     throw new Error(`the lab ${stack} belongs to the project ${owner}. Fix: run the command there`);
-  return execute(scriptPath("lab/lab"), [verb, stack, ...args]);
+  return execute(scriptPath("lab/lab"), [verb, stack, ...args.map(shortName)]);
 }

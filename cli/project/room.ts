@@ -1,7 +1,9 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { parse, stringify } from "yaml";
+import { stringify } from "yaml";
+import { withoutLiterals } from "../../components/config/tree";
+import { parseYaml } from "../../components/config/yaml";
 import { failure, type Inputs, parsePlan } from "../../plan/plan";
 import type { Outcome } from "../../components/core/process";
 import type { Planned } from "../../plan/report/compare";
@@ -128,8 +130,10 @@ export async function planned(root: string, stack: string): Promise<Planned> {
 
 /** A stack file without what only its passphrase can read. */
 export function withoutSecrets(text: string): string {
-  const { config = {} } = parse(text) as { config?: Record<string, unknown> };
-  return stringify({ config: withoutEncrypted(config) ?? {} });
+  const { config = {} } = withoutLiterals(parseYaml(text, "the stack file").value ?? {}) as {
+    config?: Record<string, unknown>;
+  };
+  return stringify({ config: withoutEncrypted(config) ?? {} }, { compat: "yaml-1.1" });
 }
 
 function withoutEncrypted(value: unknown): unknown {

@@ -1,19 +1,43 @@
-import * as fs from "node:fs";
 import * as path from "node:path";
-import { parse } from "yaml";
-import { ROOT } from "../../components/core/paths";
+import type { Names } from "../../components/config";
+import { ConfigError } from "../../components/config/errors";
+import { respell } from "../../components/config/spelling";
+import { readStackFile, type StackFile, stackFileName } from "../../components/config/stack-file";
+import type { Options } from "../../components/config/tree";
+import { readText } from "../../components/config/yaml";
+import { NAMESPACE, ROOT } from "../../components/core/paths";
 
-/** The project's stack files. Loads nothing heavy: every command begins with it. */
+/** The project's stack files. Doesn't load Pulumi's SDK: every command begins with it. */
 
-/** The options of a stack as its file has them. */
-export function stackFile(stack: string): Readonly<Record<string, unknown>> {
-  const file = path.join(ROOT, `Pulumi.${stack}.yaml`);
-  if (!fs.existsSync(file))
-    throw new Error(
-      `the stack ${stack} has no file Pulumi.${stack}.yaml. Fix: write it, or name another stack: -s dev`,
-    );
-  const { config } = (parse(fs.readFileSync(file, "utf8")) ?? {}) as {
-    config?: Record<string, unknown>;
-  };
-  return config ?? {};
+export function namesOf(stack: string): Names {
+  return { project: NAMESPACE, stack };
+}
+
+/** A stack's file as it is written, with its mistakes. */
+export function openStackFile(stack: string): StackFile {
+  const file = readStackFile(ROOT, namesOf(stack));
+  if (file) return file;
+  throw new Error(
+    `the stack ${stack} has no file ${stackFileName(ROOT, stack)}. Fix: write it, or name another stack: -s dev`,
+  );
+}
+
+/**
+ * The cloud's options in a stack's file, in their clean spelling and with the namespace.
+ *
+ * @throws ConfigError for mistakes that Pulumi would hide when it writes the file: it turns `021` into 17.
+ */
+export function stackFile(stack: string): Options {
+  const file = openStackFile(stack);
+  const { options, mistakes } = respell(file.options);
+  mistakes.unshift(...file.strays);
+  if (mistakes.length > 0) throw new ConfigError(namesOf(stack), mistakes);
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [`${NAMESPACE}:${name}`, value]),
+  );
+}
+
+/** A YAML file, by its path from the project's folder. */
+export function projectText(name: string): string {
+  return readText(path.join(ROOT, name), name);
 }

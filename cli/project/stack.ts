@@ -1,29 +1,30 @@
 import {
-  clearParts,
   type Cloud,
-  exposed,
-  isSecretOption,
-  ownOptions,
+  ConfigError,
   parseSource,
-  secretOptions,
   type Source,
   withFiles,
 } from "../../components/config";
-import { stackFile } from "./stack-file";
-import { ROOT, NAMESPACE } from "../../components/core/paths";
+import type { Mistake } from "../../components/config/errors";
+import { LIMITS } from "../../components/config/limits";
+import { checkEncryption, withoutSecretOptions } from "../../components/config/secret-options";
+import { emptyFile, type StackFile } from "../../components/config/stack-file";
+import { withoutLiterals } from "../../components/config/tree";
+import { namesOf, openStackFile } from "./stack-file";
+import { ROOT } from "../../components/core/paths";
 
 /** A stack's options, as the commands see them. */
 
 /** The stack's configuration, by the same door as the program's. */
 export function stackCloud(stack: string): Cloud {
-  return parseSource(stackSource(stack), { project: NAMESPACE, stack });
+  return parseSource(stackSource(stack), namesOf(stack));
 }
 
 /** The same while `tls.certificate` doesn't exist yet, and the name that it will have. */
 export function cloudBeforeTls(stack: string): { cloud: Cloud; name: string } {
   const source = stackSource(stack);
   const { tls, ...raw } = source.raw as { readonly tls?: { readonly name?: string } };
-  const cloud = parseSource({ ...source, raw }, { project: NAMESPACE, stack });
+  const cloud = parseSource({ ...source, raw }, namesOf(stack));
   return { cloud, name: tls?.name ?? cloud.vips.public };
 }
 
@@ -33,14 +34,46 @@ export function cloudBeforeTls(stack: string): { cloud: Cloud; name: string } {
  * @throws ConfigError naming the secrets that are there in clear text.
  */
 export function stackSource(stack: string): Source {
-  const names = { project: NAMESPACE, stack };
-  const raw = ownOptions(stackFile(stack), names);
-  const inClear = secretOptions.flatMap((option) => clearParts(raw[option], option));
-  if (inClear.length > 0) throw exposed(names, inClear);
-  // The program refuses other encrypted options, and says why.
-  const plain = Object.entries(raw).filter(
-    ([name, value]) =>
-      !isSecretOption(name) && (value as { secure?: string } | null)?.secure === undefined,
+  const names = namesOf(stack);
+  const file = rawOptions(stack);
+  const plain = withoutSecretOptions(file.options);
+  if (file.strays.length > 0) throw new ConfigError(names, file.strays);
+  if (Object.keys(plain).length === 0) throw new ConfigError(names, [emptyFile(file)]);
+  checkEncryption(names, file.options);
+  const { mistakes, warnings = [], ...source } = withFiles(plain, ROOT);
+  return {
+    ...source,
+    mistakes: [...mistakes, ...tooLarge(file)],
+    warnings: [...warnings, ...unseen(file)],
+  };
+}
+
+/** Where every command gets the options from, as they are written. */
+export function rawOptions(stack: string): StackFile {
+  return openStackFile(stack);
+}
+
+/**
+ * What every command calls before it edits a stack's YAML.
+ *
+ * @param _option Its name at the top, such as `hosts` or `secrets`.
+ */
+export function editableStack(stack: string, _option: string): StackFile {
+  return openStackFile(stack);
+}
+
+/** Pulumi would fail to start the program. It passes each option as JSON, inside of JSON. */
+function tooLarge({ name, content }: StackFile): Mistake[] {
+  const bytes = Buffer.byteLength(
+    JSON.stringify(JSON.stringify(withoutLiterals(content.config ?? {}))),
   );
-  return withFiles(Object.fromEntries(plain), ROOT);
+  if (bytes <= LIMITS.optionBytes) return [];
+  const what = `Pulumi can pass ${LIMITS.optionBytes} bytes of options to the program, and these have ${bytes}`;
+  return [{ place: name, path: "", what, fix: "move the hosts to inventory.file" }];
+}
+
+function unseen({ name, content }: StackFile): Mistake[] {
+  if (!content.environment) return [];
+  const what = "this command doesn't see options that a Pulumi environment sets";
+  return [{ place: name, path: "environment", what, fix: "keep only secrets there" }];
 }

@@ -11,6 +11,9 @@ import {
 } from "../../components/core/state";
 import type { Outputs } from "../../components/core/outputs";
 import { lostSeed } from "../../components/guards/messages";
+import { respell } from "../../components/config/spelling";
+import { openStackFile } from "./stack-file";
+import { keepingLayout } from "./stack-write";
 
 /** What only Pulumi can read of a stack: its secrets and its state. */
 
@@ -19,12 +22,16 @@ export function stackSecrets(stack: string): StackSecrets {
   const all = JSON.parse(
     pulumi(["config", "--json", "--show-secrets", "--stack", stack]),
   ) as Record<string, unknown>;
-  const own = ownOptions(all, { project: NAMESPACE, stack }) as Record<string, StackEntry>;
-  return Object.fromEntries(
+  const own = ownOptions(all, { project: NAMESPACE, stack }, openStackFile(stack).site) as Record<
+    string,
+    StackEntry
+  >;
+  const secrets = Object.fromEntries(
     Object.entries(own)
       .filter(([, { secret }]) => secret)
       .map(([name, { objectValue, value }]) => [name, objectValue ?? value]),
   );
+  return respell(secrets).options;
 }
 
 interface StackEntry {
@@ -56,7 +63,7 @@ export function ensureStack(stack: string): State {
   } catch (error) {
     if (!NO_STACK.test((error as Error).message)) throw error;
     // To select it would decide which cloud a person's next plain pulumi command changes.
-    pulumi(["stack", "init", stack, "--no-select"]);
+    keepingLayout(stack, () => pulumi(["stack", "init", stack, "--no-select"]));
     return { resources: [], pending: [] };
   }
 }
@@ -65,7 +72,9 @@ export function ensureStack(stack: string): State {
 export function ensureSeed(stack: string, known: readonly unknown[]): void {
   if (stackSecrets(stack).seed !== undefined) return;
   if (known.length > 0) throw new Error(lostSeed(stack));
-  createSeed(stack);
+  keepingLayout(stack, () => {
+    createSeed(stack);
+  });
 }
 
 export function createSeed(stack: string, place?: Place): void {

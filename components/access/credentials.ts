@@ -112,9 +112,11 @@ export function knownHosts(cloud: Cloud, keys: Outputs["sshHostKeys"]): string {
 
 /** @param folder Where the key and known_hosts are. */
 export function sshConfig(cloud: Cloud, folder: string): string {
+  const fullNames = new Map(cloud.hosts.map(({ name, fullName }) => [name, fullName ?? ""]));
+  const patterns = (name: string): string => `${name} ${fullNames.get(name) ?? ""}`.trim();
   const host = (name: string, { address, port, user }: SshAccess, ...more: string[]): string =>
     [
-      `Host ${name}`,
+      `Host ${patterns(name)}`,
       `  HostName ${address}`,
       // known_hosts has it by its name.
       `  HostKeyAlias ${name}`,
@@ -128,7 +130,7 @@ export function sshConfig(cloud: Cloud, folder: string): string {
   return [
     ...cloud.hosts.map(({ name, ssh }) => host(name, ssh, ...jump)),
     ...(bastion ? [host(BASTION, bastion)] : []),
-    `Host ${[...cloud.hosts.map(({ name }) => name), ...(bastion ? [BASTION] : [])].join(" ")}
+    `Host ${[...cloud.hosts.map(({ name }) => patterns(name)), ...(bastion ? [BASTION] : [])].join(" ")}
   User root
   IdentityFile "${folder}/id_ed25519"
   IdentitiesOnly yes

@@ -54,7 +54,10 @@ export interface NicConfig {
 export type PortName = NetworkName | "provider";
 
 export interface HostConfig {
+  /** Without a domain. */
   readonly name: string;
+  /** With the domain, if it was given one. */
+  readonly fullName?: string;
   /** Unique; also Corosync's node id. */
   readonly id: number;
   /** In the order of `roles`. */

@@ -1,14 +1,18 @@
-import * as pulumi from "@pulumi/pulumi";
+import { RunError } from "@pulumi/pulumi/errors";
 import type { Names } from "./cloud";
 
 /** One thing wrong with the configuration: where, what was found, and what to do about it. */
 export interface Mistake {
   /** Path inside the project's namespace, such as `hosts[1].id`. */
   readonly path: string;
+  /** Where it is written, such as `Pulumi.dev.yaml:12`, if the path is not enough to find it. */
+  readonly place?: string;
   readonly what: string;
   readonly fix: string;
   /** Although `hosts` and `inventory` are in a file of their own. */
   readonly inStack?: boolean;
+  /** The option may be right, and wait for another one: `config set` accepts it. */
+  readonly unfinished?: boolean;
 }
 
 /**
@@ -17,12 +21,16 @@ export interface Mistake {
  *
  * A `RunError`, because that is the class that Pulumi prints without a stack.
  */
-export class ConfigError extends pulumi.RunError {
+export class ConfigError extends RunError {
   /** The mistakes as lines of text. */
   readonly lines: readonly string[];
 
   /** @param file Where `hosts` and the options of `inventory` are written, if not in the stack's file. */
-  constructor(names: Names, mistakes: readonly Mistake[], file?: string) {
+  constructor(
+    names: Names,
+    readonly mistakes: readonly Mistake[],
+    file?: string,
+  ) {
     const lines = mistakes.map((mistake) => lineOf(mistake, names, file));
     const count = mistakes.length === 1 ? "an error" : `${mistakes.length} errors`;
     super([`the configuration of stack ${names.stack} has ${count}:`, ...lines].join("\n"));
@@ -33,7 +41,9 @@ export class ConfigError extends pulumi.RunError {
 
 /** A mistake or a warning as one line. */
 export function lineOf(mistake: Mistake, names: Names, file?: string): string {
-  return `${placeOf(mistake, names.project, file)}: ${mistake.what}. Fix: ${mistake.fix}`;
+  const { place, path, what, fix } = mistake;
+  const where = place === undefined ? [placeOf(mistake, names.project, file)] : [place, path];
+  return `${where.filter(Boolean).join(": ")}: ${what}. Fix: ${fix}`;
 }
 
 /** The key as a person finds it: `openstack-ha:vips.public`, or `inventory/production.yaml: hosts[1].id`. */
@@ -91,6 +101,7 @@ export function didYouMean(word: string, candidates: readonly string[]): string 
   // One slip for each three letters: short words are near to everything.
   const limit = Math.ceil(word.length / 3);
   const ranked = candidates
+    .filter(({ length }) => Math.abs(length - word.length) <= limit)
     .map((candidate) => ({
       candidate,
       distance: editDistance(word.toLowerCase(), candidate.toLowerCase()),

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import { chooseAmong, didYouMean, formatPath, type Mistake } from "./errors";
-import { isSecretOption, type JsonSchema } from "./schema";
+import { isSecretOption, type JsonSchema, keysOf, schemaAt } from "./schema";
 
 /** Says in plain words what the schema found wrong: one mistake for each thing a person has to change. */
 export function explain(issues: readonly z.core.$ZodIssue[], schema: JsonSchema): Mistake[] {
@@ -42,6 +42,10 @@ function mistakesOf(issue: z.core.$ZodIssue, schema: JsonSchema): Mistake[] {
   const value = issue.input;
   const shown = isSecret ? "the value" : JSON.stringify(value);
 
+  if (typeof value === "string" && value.includes("\u00a0")) {
+    return [{ path, what: `${shown} has a non-breaking space`, fix: "type a plain space" }];
+  }
+
   // The schema's own words, where it has some.
   const split = issue.message.lastIndexOf("; ");
   if (split >= 0) {
@@ -56,7 +60,7 @@ function mistakesOf(issue: z.core.$ZodIssue, schema: JsonSchema): Mistake[] {
         {
           path,
           what: `${shown} is not ${kindOf(issue.expected)}`,
-          fix: typeFix(issue.expected, value, node),
+          fix: typeFix(issue.expected, node),
         },
       ];
     case "invalid_value": {
@@ -120,18 +124,14 @@ function kindOf(expected: string): string {
   return KINDS[expected] ?? `of type ${expected}`;
 }
 
-function typeFix(expected: string, value: unknown, node: JsonSchema | undefined): string {
+function typeFix(expected: string, node: JsonSchema | undefined): string {
   switch (expected) {
     case "number":
-      return typeof value === "string" && /^\d+(?:\.\d+)?$/.test(value)
-        ? "write it without quotes"
-        : `use a number from ${String(node?.minimum)} to ${String(node?.maximum)}`;
+      return `use a number from ${String(node?.minimum)} to ${String(node?.maximum)}`;
     case "int":
-      return typeof value === "string" && /^\d+$/.test(value)
-        ? "write it without quotes"
-        : `use a whole number from ${String(node?.minimum)} to ${String(node?.maximum)}`;
+      return `use a whole number from ${String(node?.minimum)} to ${String(node?.maximum)}`;
     case "boolean":
-      return "write true or false, without quotes";
+      return "write true or false";
     case "string":
       return `write text${suchAs(node)}`;
     case "array":
@@ -159,20 +159,4 @@ function flow(value: unknown): string {
     return `{ ${entries.join(", ")} }`;
   }
   return String(value);
-}
-
-function keysOf(node: JsonSchema | undefined): string[] {
-  return Object.entries(node?.properties ?? {}).flatMap(([name, { deprecated }]) =>
-    deprecated ? [] : [name],
-  );
-}
-
-function schemaAt(schema: JsonSchema, path: readonly PropertyKey[]): JsonSchema | undefined {
-  return path.reduce<JsonSchema | undefined>((node, part) => {
-    if (typeof part === "number") {
-      return node?.items;
-    }
-    const inner = node?.additionalProperties;
-    return node?.properties?.[String(part)] ?? (typeof inner === "object" ? inner : undefined);
-  }, schema);
 }

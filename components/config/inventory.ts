@@ -1,6 +1,7 @@
 import type { PortName, Role } from "./cloud";
 import { readAddress, type Candidate, type PlacedHost, type Report } from "./rules";
 import { networkNames, portNames, type Settings } from "./schema";
+import { DNS_NAME } from "./primitives";
 
 /** The rules for existing servers. */
 
@@ -30,7 +31,7 @@ export function hasCompute(hosts: readonly { readonly roles: readonly Role[] }[]
   return hosts.some(({ roles }) => roles.includes("compute"));
 }
 
-export function checkInventory(candidate: Candidate, report: Report): void {
+export function checkInventory(candidate: Candidate, report: Report, warn: Report): void {
   const { settings, hosts } = candidate;
   if (settings.backend === undefined) {
     return;
@@ -49,6 +50,31 @@ export function checkInventory(candidate: Candidate, report: Report): void {
   }
   checkDomains(candidate, report);
   checkDoubles(candidate, report);
+  warnOfNames(candidate, warn);
+}
+
+function warnOfNames({ hosts }: Candidate, warn: Report): void {
+  const [named, ...more] = hosts.filter(({ bmc }) => bmc && isName(bmc.address));
+  if (named) {
+    warn(
+      `hosts[${named.index}].bmc.address`,
+      `${named.bmc!.address} is a name${more.length > 0 ? ` (like ${more.length} more)` : ""}, so fencing needs DNS on the controllers`,
+      "use a name server outside of this cloud, or write the BMC's address",
+    );
+  }
+  for (const { index, roles, ssh } of hosts) {
+    if (!roles.includes("controller") || !isName(ssh?.address ?? "")) continue;
+    warn(
+      `hosts[${index}].ssh.address`,
+      "a name can lead to any interface, so the firewall leaves SSH open on the external network",
+      "remove it if the name stands for the management address",
+    );
+  }
+}
+
+/** What begins like an address, such as 10.20.9.l1, is a mistyped one. */
+function isName(text: string): boolean {
+  return DNS_NAME.test(text) && !/^\d+(?:\.\d|$)|\.\d+$/.test(text);
 }
 
 /** Who names no failure domain is one of its own, which is not so if it stands in a rack with others that name theirs. */
@@ -90,7 +116,7 @@ function checkReach({ index, ssh, bmc, roles }: PlacedHost, report: Report): voi
       "add what `ssh-keyscan -t ed25519 HOST` shows, and compare it with the host's console",
     );
   }
-  if (ssh?.address !== undefined) {
+  if (ssh?.address !== undefined && !isName(ssh.address)) {
     readAddress(`hosts[${index}].ssh.address`, ssh.address, report);
   }
   if (bmc === undefined && roles.includes("controller")) {
@@ -100,7 +126,7 @@ function checkReach({ index, ssh, bmc, roles }: PlacedHost, report: Report): voi
       "add its BMC, such as { address: 10.77.9.11 }",
     );
   }
-  if (bmc !== undefined) {
+  if (bmc !== undefined && !isName(bmc.address)) {
     readAddress(`hosts[${index}].bmc.address`, bmc.address, report);
   }
 }

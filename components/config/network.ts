@@ -32,6 +32,16 @@ export function parseCidr(text: string): Cidr | undefined {
   return { base, prefix, last: base + size - 1 };
 }
 
+/** `10.0.0.0/24` for `10.0.0.0/255.255.255.0`. Any other text stays. */
+export function withPrefix(text: string): string {
+  const [, address = "", rest = ""] = /^([\d.]+)[\s/]+([\d.]+)$/.exec(text) ?? [];
+  const mask = parseAddress(rest);
+  const prefix = mask === undefined ? parseInt(rest) : 32 - Math.log2(2 ** 32 - mask);
+  return Number.isInteger(prefix) && (mask !== undefined || rest === String(prefix))
+    ? `${address}/${prefix}`
+    : text;
+}
+
 export function formatCidr(cidr: Cidr): string {
   return `${formatAddress(cidr.base)}/${cidr.prefix}`;
 }

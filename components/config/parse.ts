@@ -18,10 +18,12 @@ import {
 } from "./schema";
 import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
-import { type Source, UNREADABLE } from "./source";
+import type { Source } from "./source";
 import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
 import { hasCompute } from "./inventory";
-import { isMap } from "./tree";
+import { isMap, valueAt } from "./tree";
+import { shortName } from "./hosts";
+import { LIMITS } from "./limits";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -37,11 +39,20 @@ export interface Resolved {
  * @throws ConfigError listing every mistake.
  */
 export function resolveSource(
-  { raw: given, file, texts = {}, mistakes: earlier }: Source,
+  { raw: given, file, texts = {}, mistakes: earlier, warnings = [], unreadable }: Source,
   names: Names,
 ): Resolved {
-  if (earlier.some(({ path }) => path === UNREADABLE)) {
+  if (unreadable) {
     throw new ConfigError(names, earlier);
+  }
+  const hosts = valueAt(given, ["hosts"]);
+  if (Array.isArray(hosts) && hosts.length > LIMITS.hosts) {
+    const what = `expected at most ${LIMITS.hosts} hosts, got ${hosts.length}`;
+    throw new ConfigError(
+      names,
+      [{ path: "hosts", what, fix: "split them into several clouds" }],
+      file,
+    );
   }
   const { current, former, issues } = splitFormer(given);
   const raw = withLabDefaults(current);
@@ -58,7 +69,7 @@ export function resolveSource(
   }
   return {
     cloud: deepFreeze(complete(result.data, former, texts, names)),
-    warnings: [...formerWarnings(given), ...rules.warnings].map((each) =>
+    warnings: [...warnings, ...formerWarnings(given), ...rules.warnings].map((each) =>
       lineOf(each, names, file),
     ),
   };
@@ -81,13 +92,14 @@ function soundParts(raw: unknown): Omit<Candidate, "former" | "texts"> {
   const list: unknown[] = Array.isArray(given.hosts) ? given.hosts : [];
   const hosts = list.flatMap((item, index) => {
     const host = soundValue(hostSchema, item) as HostSettings | undefined;
-    return host === undefined ? [] : [{ ...host, index }];
+    return host === undefined ? [] : [{ ...host, name: shortName(host.name), index }];
   });
   const marks = list.map((item, index) => {
     const host = isMap(item) ? item : {};
+    const name = soundValue(hostSchema.shape.name, host.name) as string | undefined;
     return {
       index,
-      name: soundValue(hostSchema.shape.name, host.name) as string | undefined,
+      name: name && shortName(name),
       id: soundValue(hostSchema.shape.id, host.id) as number | undefined,
     };
   });
@@ -133,7 +145,7 @@ function complete(
     project: names.project,
     stack: names.stack,
     former,
-    config: withSuccessors(settings.config, former, hasCompute(settings.hosts)),
+    config: sortedKeys(withSuccessors(settings.config, former, hasCompute(settings.hosts))),
     networks: byNetwork((name) => network(name, settings)),
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
     hosts: settings.hosts
@@ -164,9 +176,7 @@ function complete(
       floatingPool:
         settings.content.floatingPool ?? upperHalf(parseCidr(settings.networks.external.cidr)!),
     },
-    secretVersions: Object.fromEntries(
-      Object.entries(settings.secretVersions).sort(([a], [b]) => (a < b ? -1 : 1)),
-    ),
+    secretVersions: sortedKeys(settings.secretVersions),
   };
 }
 
@@ -223,11 +233,13 @@ function hostConfig(
   );
   const bmc = bmcOf(host, addresses.management, settings);
   const { ssh } = settings.inventory;
+  const name = shortName(host.name);
   return {
-    name: host.name,
+    name,
+    ...(name === host.name ? {} : { fullName: host.name }),
     id: host.id,
     roles: roles.filter((role) => host.roles.includes(role)),
-    failureDomain: host.failureDomain ?? host.name,
+    failureDomain: host.failureDomain ?? name,
     state: host.state,
     rebuild: host.rebuild,
     addresses,
@@ -277,6 +289,13 @@ function byNetwork<T>(value: (name: NetworkName) => T): Record<NetworkName, T> {
     NetworkName,
     T
   >;
+}
+
+/** Pulumi sorts the keys of a stack file. Their order decides that of the sections in a host's file. */
+function sortedKeys<T>(value: T): T {
+  if (!isMap(value)) return value;
+  const keys = Object.keys(value).sort();
+  return Object.fromEntries(keys.map((key) => [key, sortedKeys(value[key])])) as T;
 }
 
 function deepFreeze<T>(value: T): T {

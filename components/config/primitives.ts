@@ -5,10 +5,16 @@ import { z } from "zod";
 /** What follows a check would only say the same in other words. */
 const ABORT = { abort: true } as const;
 
-/** Text of one form. The message reads `"<value>" <what>; <fix>`. */
-export function text(pattern: RegExp, what: string, fix: string): z.ZodString {
+/** Text of one form. The message reads `"<value>" <what>; <fix>`. `clean` turns other spellings into that form. */
+export function text(
+  pattern: RegExp,
+  what: string,
+  fix: string,
+  clean = (value: string): string => value,
+): z.ZodString {
   return z
     .string()
+    .overwrite(clean)
     .regex(pattern, { error: ({ input }) => `${JSON.stringify(input)} ${what}; ${fix}`, ...ABORT });
 }
 
@@ -24,15 +30,35 @@ export const flag = (fallback: boolean): z.ZodDefault<z.ZodBoolean> =>
 
 export const address = z.string().meta({ examples: ["10.77.0.10"] });
 
-export const label = (what: string, dots = false): z.ZodString =>
+/** DNS ignores capitals and a last dot. */
+const cleanName = (name: string): string => name.toLowerCase().replace(/\.$/, "");
+
+export const addressOrName = z
+  .string()
+  .overwrite(cleanName)
+  .meta({ examples: ["10.77.0.10"] });
+
+const DNS_LABEL = "[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?";
+export const DNS_NAME = new RegExp(`^${DNS_LABEL}(?:\\.${DNS_LABEL})*$`);
+
+export const dnsName = text(
+  DNS_NAME,
+  "is not a valid host name",
+  "use letters, digits and inner hyphens or dots",
+  cleanName,
+).max(253);
+
+export const label = (what: string): z.ZodString =>
   text(
-    dots ? /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/ : /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/,
+    /^[A-Za-z0-9](?:[\w.-]*[A-Za-z0-9])?$/,
     `is not a valid ${what}`,
-    `use lower-case letters, digits and inner hyphens${dots ? " or dots" : ""}`,
+    "use letters, digits and inner hyphens, underscores or dots",
   );
 
 export const haproxyDuration = text(
   /^[1-9]\d*(?:ms|s|m|h)$/,
   "is not a duration as HAProxy writes it",
   "write a whole number with ms, s, m or h, such as 3s",
+  (value) =>
+    value.replace(/^(\d+)\s*(ms|s|m|h)(?:ec|econds?|in|inutes?|ours?)?$/i, "$1$2").toLowerCase(),
 ).meta({ examples: ["3s"] });

@@ -32,7 +32,7 @@ export interface PlacedHost extends HostSettings {
 }
 
 /** Notes a mistake: where, what was found, what to do. */
-export type Report = (path: string, what: string, fix: string) => void;
+export type Report = (path: string, what: string, fix: string, more?: { unfinished: true }) => void;
 
 /** An address as a person wrote it; undefined where it is none, which is reported. */
 export function readAddress(path: string, text: string, report: Report): number | undefined {
@@ -40,6 +40,12 @@ export function readAddress(path: string, text: string, report: Report): number 
   if (address !== undefined) return address;
   if (text.includes(":")) {
     report(path, `${text} is an IPv6 address, which is not supported yet`, "use an IPv4 address");
+  } else if (/^\d+(?:\.\d+){3}$/.test(text) && /\b0\d/.test(text)) {
+    report(
+      path,
+      `${text} has a leading zero, which some programs read as octal`,
+      "write it without leading zeros",
+    );
   } else {
     report(
       path,

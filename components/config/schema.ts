@@ -2,7 +2,19 @@ import { z } from "zod";
 import { inTheLab } from "./lab-defaults";
 import { optionalServices } from "./secret-names";
 import { FORMER_OPTIONS } from "./former";
-import { address, flag, haproxyDuration, integer, label, text } from "./primitives";
+import {
+  address,
+  addressOrName,
+  dnsName,
+  flag,
+  haproxyDuration,
+  integer,
+  label,
+  text,
+} from "./primitives";
+import { withPrefix } from "./network";
+import { valueAt } from "./tree";
+import { shortName } from "./hosts";
 
 /**
  * Every option there is: its type, range, default, and where the number comes from. A default is for real servers;
@@ -45,6 +57,7 @@ const network = z
   .strictObject({
     cidr: z
       .string()
+      .overwrite(withPrefix)
       .meta({ description: "The network. IPv4 only for now.", examples: ["10.77.0.0/24"] }),
     mtu: integer(1280, 9216, 1500).describe(
       "MTU in bytes. Tenant networks take theirs from the tunnel network when they are created, and keep it. Default 1500.",
@@ -91,9 +104,11 @@ function isWholeKey(line: string): boolean {
 }
 
 const hostKey = text(
-  /^(?:ssh-ed25519|ecdsa-sha2-nistp(?:256|384|521)|ssh-rsa) [A-Za-z0-9+/]+={0,2}$/,
+  /^(?:ssh-ed25519|ecdsa-sha2-nistp(?:256|384|521)|ssh-rsa) [A-Za-z0-9+/]+={0,2}(?: .*)?$/,
   "is not an SSH host key",
   "set type and key, as `ssh-keyscan -t ed25519 HOST` shows them, and compare with the host's console",
+  // ssh-keyscan prints the host before the key, and a .pub file has a comment after it.
+  (line) => line.replace(/^(?:\S+\s+)?((?:ssh|ecdsa)-\S+)\s+(AAAA\S+)(?:[ \t].*)?$/, "$1 $2"),
 )
   .refine(isWholeKey, {
     error:
@@ -127,10 +142,11 @@ const nic = z
   .strictObject({
     name: interfaceName,
     mac: text(
-      /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/,
+      /^[0-9a-fA-F]{2}(?:[:.-]?[0-9a-fA-F]{2}){5}$/,
       "is not a MAC address",
-      "write six pairs of lower-case hexadecimal digits with colons, as `ip link` shows them",
+      "write six pairs of hexadecimal digits with colons, as `ip link` shows them",
     )
+      .overwrite((mac) => mac.toLowerCase().replace(/(\w\w)\W?(?!$)/g, "$1:"))
       .meta({
         description:
           "Its MAC address. The precheck uses it to confirm that this is the right server.",
@@ -155,11 +171,19 @@ const nic = z
 
 const commonNic = nic.omit({ mac: true }).describe("An interface that has this name on all hosts.");
 
+const failureDomain = label("failure domain").max(63).toLowerCase();
+
 const host = z.strictObject({
-  name: label("host name")
-    .max(15)
+  name: dnsName
+    .refine((name) => !/^\d+\.[\d.]+$/.test(name), {
+      error: "it is an address; write a name, such as ctl1",
+    })
+    .refine((name) => shortName(name).length <= 15, {
+      error: ({ input }) => `"${shortName(String(input))}" is too long; use at most 15 characters`,
+    })
     .meta({
-      description: "Unique host name, at most 15 characters.",
+      description:
+        "Host name, with or without a domain. The cloud uses the part before the first dot: unique, at most 15 characters.",
       examples: ["ctl1"],
     }),
   id: integer(2, 65534)
@@ -174,8 +198,7 @@ const host = z.strictObject({
       description: "What the host is for; a host can have several roles.",
       examples: [["controller"]],
     }),
-  failureDomain: label("failure domain")
-    .max(63)
+  failureDomain: failureDomain
     .describe(
       "Hosts that can fail together have the same one: a rack, a room, a power feed. Default: the host alone.",
     )
@@ -197,8 +220,8 @@ const host = z.strictObject({
     .prefault({}),
   ssh: z
     .strictObject({
-      address: address
-        .describe("Where its SSH server is reached. Default: its management address.")
+      address: addressOrName
+        .describe("Address or name of its SSH server. Default: its management address.")
         .optional(),
       port: port("TCP port of its SSH server. Default: that of inventory.ssh.").optional(),
       user: sshUser.describe("Default: that of inventory.ssh.").optional(),
@@ -208,7 +231,7 @@ const host = z.strictObject({
     .optional(),
   bmc: z
     .strictObject({
-      address: address.describe("Its address."),
+      address: addressOrName.describe("Its address, or its name. With a name, fencing needs DNS."),
       protocol: bmcProtocol("Default: that of inventory.bmc.").optional(),
       port: port("Default: that of inventory.bmc.").optional(),
       user: z
@@ -313,6 +336,7 @@ const size = (roleName: string, vcpus: number, memoryMiB: number, diskGiB: numbe
 
 const hypervisor = z.strictObject({
   name: label("hypervisor name")
+    .toLowerCase()
     .max(15)
     .meta({ description: "Unique; resources are named after it.", examples: ["hv1"] }),
   uri: text(
@@ -328,7 +352,7 @@ const hypervisor = z.strictObject({
     "Whether the hypervisor has KVM. Default true. Without KVM, QEMU emulates the processor, about ten times slower.",
   ),
   failureDomains: z
-    .array(label("failure domain").max(63))
+    .array(failureDomain)
     .describe("Failure domains whose hosts it runs. A single hypervisor runs all. Default none.")
     .default([]),
   bridges: each(networkNames, interfaceName)
@@ -656,7 +680,7 @@ const horizon = z
   .describe("The dashboard.");
 
 const flavor = z.strictObject({
-  name: label("flavor name", true)
+  name: label("flavor name")
     .max(64)
     .meta({ description: "Unique.", examples: ["m1.small"] }),
   vcpus: integer(1, 256).describe("Virtual processors."),
@@ -751,8 +775,7 @@ export const configSchema = z.strictObject({
       authority: pemFile(
         "PEM file with the CA's certificate, if clients do not trust that CA yet.",
       ).optional(),
-      name: label("host name", true)
-        .max(253)
+      name: dnsName
         .meta({
           description:
             "DNS name of the public VIP, which the certificate must contain. Default: the VIP's address.",
@@ -842,6 +865,12 @@ export function jsonSchema(): JsonSchema {
 
 /** The same with the former options, which are marked as deprecated. */
 export function acceptedSchema(): JsonSchema {
+  return (accepted ??= withFormerOptions());
+}
+
+let accepted: JsonSchema | undefined;
+
+function withFormerOptions(): JsonSchema {
   const schema = jsonSchema();
   for (const { path, advice, schema: former } of FORMER_OPTIONS) {
     const [block = "", name = ""] = path;
@@ -865,4 +894,23 @@ export interface JsonSchema {
   readonly items?: JsonSchema;
   readonly additionalProperties?: boolean | JsonSchema;
   readonly [keyword: string]: unknown;
+}
+
+export function keysOf(node: JsonSchema | undefined): string[] {
+  return Object.entries(node?.properties ?? {}).flatMap(([name, { deprecated }]) =>
+    deprecated ? [] : [name],
+  );
+}
+
+export function schemaAt(schema: JsonSchema, path: readonly PropertyKey[]): JsonSchema | undefined {
+  return path.reduce<JsonSchema | undefined>((node, part) => {
+    if (typeof part === "number") {
+      return node?.items;
+    }
+    const inner = node?.additionalProperties;
+    return (
+      (valueAt(node?.properties, [String(part)]) as JsonSchema | undefined) ??
+      (typeof inner === "object" ? inner : undefined)
+    );
+  }, schema);
 }

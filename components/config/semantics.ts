@@ -15,7 +15,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   const mistakes: Mistake[] = [];
   const warnings: Mistake[] = [];
   const warn: Report = (path, what, fix) => warnings.push({ path, what, fix });
-  const report: Report = (path, what, fix) => mistakes.push({ path, what, fix });
+  const report: Report = (path, what, fix, more) => mistakes.push({ path, what, fix, ...more });
 
   const cidrs = checkNetworks(candidate, report);
   const duplicates = checkHosts(candidate, report);
@@ -24,7 +24,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkRoles(candidate, report);
   checkDrained(candidate, report);
   checkAbsent(candidate, report);
-  checkInventory(candidate, report);
+  checkInventory(candidate, report, warn);
   checkLibvirt(candidate, report);
   checkStore(candidate, report);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);

@@ -1,12 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { parse } from "yaml";
-import type { Names } from "./cloud";
-import { ConfigError, didYouMean, type Mistake } from "./errors";
-import { isMap } from "./tree";
+import type { Mistake } from "./errors";
+import { respell } from "./spelling";
+import { isMap, type Options } from "./tree";
+import { parseYaml, readText, Unreadable } from "./yaml";
 
-/** The option to blame if the file with the hosts can't be read. */
-export const UNREADABLE = "inventory.file";
 const NAME_ONE = "set the path of a YAML file with the hosts, from the project's folder";
 
 /** A stack's options, with those of the YAML file that it names for its hosts. */
@@ -17,59 +15,28 @@ export interface Source {
   /** Texts of other files that options name, by path; those that can be read. */
   readonly texts?: Readonly<Record<string, string>>;
   readonly mistakes: readonly Mistake[];
-}
-
-/** Of a secret option as it is written, what is not encrypted: an option, or the names in a map. */
-export function clearParts(value: unknown, path: string): string[] {
-  if (value === undefined || value === null) return [];
-  if (typeof value !== "object") return [path];
-  if ("secure" in value) return [];
-  return Object.entries(value).flatMap(([name, part]) => clearParts(part, `${path}.${name}`));
-}
-
-/** A namespace of Pulumi's own that looks like a slip of the project's. */
-const PROVIDER = "openstack";
-
-/**
- * The options of the project's namespace, by name.
- *
- * @throws ConfigError naming the keys whose namespace is a misspelling of it: an option under another name would be none.
- */
-export function ownOptions(
-  all: Readonly<Record<string, unknown>>,
-  names: Names,
-): Record<string, unknown> {
-  const { project } = names;
-  const split = Object.entries(all).map(([key, value]) => {
-    const [, namespace = "", name = ""] = /^([^:]*):(.*)$/.exec(key) ?? [];
-    return { key, namespace, name, value };
-  });
-  const misspelt = split.filter(
-    ({ namespace }) =>
-      namespace !== project && namespace !== PROVIDER && didYouMean(namespace, [project]),
-  );
-  if (misspelt.length > 0) {
-    throw new ConfigError(
-      names,
-      misspelt.map(({ key, name }) => ({
-        path: name,
-        what: `it is written as ${key}`,
-        fix: `write it with the namespace ${project}`,
-      })),
-    );
-  }
-  return Object.fromEntries(
-    split.filter(({ namespace }) => namespace === project).map(({ name, value }) => [name, value]),
-  );
+  readonly warnings?: readonly Mistake[];
+  /** The file with the hosts can't be read, so there is no use in checking the rest. */
+  readonly unreadable?: true;
 }
 
 /**
- * The options with what the files hold that they name.
+ * The options in their clean spelling, with what the files hold that they name.
  *
  * @param folder The project's: paths are from there.
+ * @param edited Stands in for the content of `inventory.file`, to check a change before it is written.
  */
-export function withFiles(raw: Readonly<Record<string, unknown>>, folder = process.cwd()): Source {
-  return { ...withInventoryFile(raw, folder), texts: certificates(raw, folder) };
+export function withFiles(raw: Options, folder = process.cwd(), edited?: unknown): Source {
+  const own = respell(raw);
+  const source = withInventoryFile(own.options, folder, edited);
+  const all = respell(source.raw);
+  return {
+    ...source,
+    raw: all.options,
+    texts: certificates(all.options, folder),
+    mistakes: [...own.mistakes, ...source.mistakes, ...all.mistakes],
+    warnings: [...own.warnings, ...all.warnings],
+  };
 }
 
 /** What cannot be read is named by the rules, as missing. */
@@ -90,25 +57,30 @@ function certificates(
   );
 }
 
-function withInventoryFile(raw: Readonly<Record<string, unknown>>, folder: string): Source {
+function withInventoryFile(
+  raw: Readonly<Record<string, unknown>>,
+  folder: string,
+  edited?: unknown,
+): Source {
   const { inventory } = raw;
   const file = raw.backend === "inventory" && isMap(inventory) ? inventory.file : undefined;
   // Its form is the schema's to judge.
   if (typeof file !== "string" || !/\.ya?ml$/.test(file)) return { raw, mistakes: [] };
   const refused = (what: string, fix: string): Source => ({
     raw,
-    mistakes: [{ path: UNREADABLE, what: `${file} ${what}`, fix }],
+    unreadable: true,
+    mistakes: [{ path: "inventory.file", what: `${file} ${what}`, fix }],
   });
   let read: unknown;
   try {
-    read = parse(fs.readFileSync(path.join(folder, file), "utf8"));
+    read = edited ?? parseYaml(readText(path.join(folder, file), file), file).value;
   } catch (error) {
+    if (error instanceof Unreadable) return { raw, unreadable: true, mistakes: [error.mistake] };
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return refused("does not exist", NAME_ONE);
-    const [line = ""] = message.split("\n");
-    return refused(`cannot be read (${line.replace(/:$/, "")})`, "correct it");
+    return refused(`cannot be read (${message})`, "correct it");
   }
-  if (!isMap(read)) return refused("contains no options", NAME_ONE);
+  if (!isMap(read)) return refused(read === null ? "is empty" : "contains no options", NAME_ONE);
   const { hosts, ...rest } = read;
   const twice = [
     ...("hosts" in raw ? ["hosts"] : []),

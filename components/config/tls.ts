@@ -23,7 +23,9 @@ export function checkTls({ settings, texts }: Candidate, report: Report): void {
   const { tls, tlsPrivateKey, vips } = settings;
   if (tls === undefined) {
     if (tlsPrivateKey !== undefined)
-      report("tlsPrivateKey", "there is no certificate for it", "set tls.certificate");
+      report("tlsPrivateKey", "there is no certificate for it", "set tls.certificate", {
+        unfinished: true,
+      });
     return;
   }
   const chain = read("tls.certificate", tls.certificate, texts, report);
@@ -37,6 +39,7 @@ export function checkTls({ settings, texts }: Candidate, report: Report): void {
     tls.name === undefined
       ? "set tls.name to a name of the certificate, or get one for vips.public"
       : "set tls.name to one of these, or request another certificate: ./cloud certificate request",
+    { unfinished: true },
   );
 }
 

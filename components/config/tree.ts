@@ -3,8 +3,24 @@
 export type Options = Readonly<Record<string, unknown>>;
 export type Path = readonly (string | number)[];
 
+/** A value without quotes whose spelling Pulumi loses, such as `021`, `1.10` or `2025-01-02`. Its option decides whether that matters. */
+export class Literal {
+  constructor(
+    readonly text: string,
+    /** What Pulumi reads. */
+    readonly value: number | "date",
+    /** `FILE:LINE`. */
+    readonly place: string,
+  ) {}
+}
+
 export function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof Literal)
+  );
 }
 
 export function valueAt(tree: unknown, path: Path): unknown {
@@ -17,13 +33,41 @@ export function valueAt(tree: unknown, path: Path): unknown {
   );
 }
 
-/** Sets a value, or removes it if it is undefined. If something other than a map is in the way, it stays, for the schema to refuse. */
-export function withValue(tree: Options, path: readonly string[], value: unknown): Options {
-  const [key = "", ...rest] = path;
-  if (rest.length > 0) {
-    const inner = tree[key] ?? {};
-    return isMap(inner) ? { ...tree, [key]: withValue(inner, rest, value) } : tree;
+/** Sets a value, making maps and lists on the way, or removes it if it is undefined. */
+export function withValue<T>(tree: T, [key, ...rest]: Path, value: unknown): T {
+  if (key === undefined) return value as T;
+  const inner = withValue(valueAt(tree, [key]), rest, value);
+  if (typeof key === "number") {
+    const list: unknown[] = Array.isArray(tree) ? tree : [];
+    return [
+      ...list.slice(0, key),
+      ...(inner === undefined ? [] : [inner]),
+      ...list.slice(key + 1),
+    ] as T;
   }
-  const entries = Object.entries({ ...tree, [key]: value });
-  return Object.fromEntries(entries.filter(([, each]) => each !== undefined));
+  const entries = Object.entries({ ...(isMap(tree) ? tree : {}), [key]: inner });
+  return Object.fromEntries(entries.filter(([, each]) => each !== undefined)) as T;
+}
+
+/** The paths of all values that match. It doesn't look inside of those. */
+export function pathsOf(
+  tree: unknown,
+  matches: (value: unknown) => boolean,
+  path: Path = [],
+): Path[] {
+  if (matches(tree)) return [path];
+  const entries = Array.isArray(tree)
+    ? [...tree.entries()]
+    : Object.entries(isMap(tree) ? tree : {});
+  return entries.flatMap(([key, value]) => pathsOf(value, matches, [...path, key]));
+}
+
+/** With each `Literal` as a plain number or text. */
+export function withoutLiterals(tree: unknown): unknown {
+  if (tree instanceof Literal) return tree.value === "date" ? tree.text : tree.value;
+  if (Array.isArray(tree)) return tree.map(withoutLiterals);
+  if (!isMap(tree)) return tree;
+  return Object.fromEntries(
+    Object.entries(tree).map(([key, each]) => [key, withoutLiterals(each)]),
+  );
 }

@@ -259,7 +259,7 @@ function target({ cloud, hosts }: Context, entry: Service, host: Host): Target {
   return { cloud, host, hosts, peers: hostsRunning({ hosts }, entry), services: servicesIn(cloud) };
 }
 
-function iniFiles(context: Context): [Host, string][] {
+export function iniFiles(context: Context): [Host, string][] {
   return context.hosts.flatMap((host) =>
     // Its files are the same while it is drained.
     servicesOf(context.cloud, { ...host, state: "active" }).flatMap((entry) =>

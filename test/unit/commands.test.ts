@@ -4,7 +4,6 @@ import * as path from "node:path";
 import test from "ava";
 import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
 import { forThisStack, program } from "../../cli/program";
-import { withHostOption } from "../../cli/commands/host";
 import { changeLines, Progress } from "../../cli/progress";
 
 // ./cloud without a cloud.
@@ -41,21 +40,6 @@ for (const [args, message] of [
     t.regex(stderr, message);
   });
 }
-
-test("a host's option is set where its file lists it, and nothing else changes", (t) => {
-  const flow =
-    "hosts:\n  # ours\n  - {name: cmp1, id: 21}\n  - {name: cmp2, id: 22, state: active}\n";
-  t.is(
-    withHostOption(flow, "cmp1", "state", "drained"),
-    flow.replace("cmp1,", "cmp1, state: drained,"),
-  );
-  t.is(withHostOption(flow, "cmp2", "state", "drained"), flow.replace("active", "drained"));
-  const block = "config:\n  openstack-ha:hosts:\n    - name: cmp1 # the first\n      id: 21\n";
-  t.is(
-    withHostOption(block, "cmp1", "rebuild", "2"),
-    "config:\n  openstack-ha:hosts:\n    - name: cmp1\n      rebuild: 2 # the first\n      id: 21\n",
-  );
-});
 
 test("what only lacks the id of something that failed is no error of its own", (t) => {
   const progress = new Progress("unit-test", "up", []);

@@ -392,7 +392,7 @@ test("hosts are in one place, and the file is there and can be read", (t) => {
     "openstack-ha:inventory.file: inventory/none.yaml does not exist. Fix: set the path of a YAML file with the hosts, from the project's folder",
   ]);
   writeFileSync(path.join(folder, "inventory/none.yaml"), "hosts: [");
-  t.regex(mistakesIn(stack, folder)[0]!, /none\.yaml cannot be read \(.+[^:]\)\. Fix: correct it$/);
+  t.regex(mistakesIn(stack, folder)[0]!, /^inventory\/none\.yaml:1: invalid YAML \(.+\)\. Fix: /);
 });
 
 // ---- The schema -----------------------------------------------------------------------------------------------

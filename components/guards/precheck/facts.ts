@@ -1,4 +1,5 @@
 import { parseEnv } from "node:util";
+import { shortName } from "../../config/hosts";
 
 /** What components/hosts/base/precheck.sh, and the BMCs, say; as data, and without a judgement. Pure. */
 
@@ -130,7 +131,7 @@ export function parseFacts(text: string, arrived: number): HostFacts {
   return {
     clockAhead: Number(first("clock")) - arrived,
     root: first("root") === "0",
-    hostname: first("hostname"),
+    hostname: shortName(first("hostname")),
     machineId: first("machine"),
     os: {
       id: os.ID ?? "",

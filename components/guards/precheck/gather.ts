@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { hasCompute, servicesOf } from "../../services";
@@ -87,10 +88,18 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
     ...(needed.includes("management") ? [cloud.vips.internal] : []),
     ...(needed.includes("external") ? [cloud.vips.public] : []),
   ];
+  // The controllers fence, so they have to find the BMCs.
+  const bmcs = host.roles.includes("controller")
+    ? cloud.hosts.flatMap(({ bmc }) => bmc?.address ?? [])
+    : [];
   const packages = servicesOf(cloud, host).flatMap((entry) => entry.packages);
   return [
     array("PEERS", peers),
     array("VIPS", vips),
+    array(
+      "NAMES",
+      bmcs.filter((address) => !isIPv4(address)),
+    ),
     array("DISKS", host.disks),
     array("PACKAGES", [...new Set(packages)].sort()),
     "",

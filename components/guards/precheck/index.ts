@@ -12,6 +12,7 @@ import { type Finding, judge, type KeyOf } from "./judge";
 import { columns, plural } from "../../core/text";
 import { NAMESPACE } from "../../core/paths";
 import type { KnownHost } from "../host-life";
+import { shortName } from "../../config/hosts";
 
 /** Look at all hosts at once for what would stop a deployment, changing nothing. */
 export async function precheck(
@@ -58,7 +59,7 @@ function access(cloud: Cloud, { seed, sshPrivateKey, secrets }: StackSecrets): A
 /** The place of an option as its file has it: hosts are numbered there. */
 export function keyOf({ raw, file }: Source): KeyOf {
   const written = (raw.hosts ?? []) as readonly { readonly name: string }[];
-  const places = new Map(written.map(({ name }, i) => [name, i]));
+  const places = new Map(written.map(({ name }, i) => [shortName(name), i]));
   return (option) => {
     const path = option.replace(/(?<=^hosts\[)[^\]]+/, (name) => String(places.get(name) ?? name));
     return placeOf({ path }, NAMESPACE, file);

@@ -48,7 +48,10 @@ const etcHosts = once((cloud: Cloud) =>
     "",
     `${cloud.vips.internal} internal.${cloud.stack}`,
     `${cloud.vips.public} public.${cloud.stack}`,
-    ...cloud.hosts.map((each) => `${each.addresses.management} ${each.name}`),
+    // The first name is the canonical one, which libvirt reports to Nova.
+    ...cloud.hosts.map(({ addresses, name, fullName = "" }) =>
+      `${addresses.management} ${name} ${fullName}`.trim(),
+    ),
   ),
 );
 

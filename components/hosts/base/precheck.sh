@@ -2,7 +2,7 @@
 # base, precheck: print facts about this host, as sections of plain text, and change nothing. Runs as root on a host that
 # is not deployed yet; tools/precheck/facts.ts reads what it prints, tools/precheck/judge.ts decides what is wrong.
 #
-# Before it come the lines that tools/precheck/gather.ts writes: the arrays PEERS ("network address bytes"), VIPS, DISKS
+# Before it come the lines that tools/precheck/gather.ts writes: the arrays PEERS ("network address bytes"), VIPS, NAMES, DISKS
 # and PACKAGES.
 set -u
 export LC_ALL=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -89,6 +89,9 @@ for disk in "${DISKS[@]}"; do
   wipefs --no-act --noheadings --output TYPE "$disk" 2>&1 | sed 's/^/content /'
 done
 section resolved
+for name in "${NAMES[@]}"; do
+  { timeout 10 getent ahosts "$name" >/dev/null || echo "$name no"; } &
+done | sort
 # Also of sources that were never asked yet. Where a proxy asks them, names are its own matter.
 in_memory=(-o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=) # apt's caches on disk would be rewritten
 apt-config dump | grep -qE '^Acquire::https?::Proxy(::[^ ]*)? "[^"]' ||

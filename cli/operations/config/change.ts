@@ -1,0 +1,98 @@
+import { ConfigError, isSecretOption, type Source, withFiles } from "../../../components/config";
+import { formatPath, type Mistake } from "../../../components/config/errors";
+import { withoutSecretOptions } from "../../../components/config/secret-options";
+import { type Path, withValue } from "../../../components/config/tree";
+import { ROOT } from "../../../components/core/paths";
+import { pulumi } from "../../../components/core/pulumi";
+import { editableStack, rawOptions } from "../../project/stack";
+import { planEdit } from "../../project/stack-edit";
+import { keepingLayout, keyFor, writeProjectFile } from "../../project/stack-write";
+import { ensureStack } from "../../project/state";
+import { checked } from "./check";
+import { refuseUnknown } from "./option-path";
+import { askValue, typedValue } from "./value";
+
+/** `config set` and `config unset`: check first, then write. */
+
+export async function setOption(
+  stack: string,
+  option: Path,
+  given?: string,
+  secret = false,
+): Promise<void> {
+  refuseUnknown(option, currentSource(stack).raw);
+  const isSecret = isSecretOption(String(option[0]));
+  if (secret && !isSecret)
+    throw new Error(
+      `${formatPath(option)}: only seed, secrets and private keys are kept secret. Fix: leave out --secret`,
+    );
+  const text = given ?? (await askValue(isSecret));
+  if (text === "" && option[0] !== "config")
+    throw new Error(
+      `${formatPath(option)}: expected a value, got none. Fix: give one, or use ./cloud config unset`,
+    );
+  if (isSecret) {
+    setSecret(stack, option, text);
+    return;
+  }
+  const { file, after, source } = planEdit(stack, option, typedValue(option, text));
+  review(stack, source, (mistake) => isAbout(mistake, option));
+  writeProjectFile(file, after);
+}
+
+export function unsetOption(stack: string, option: Path): void {
+  const name = formatPath(option);
+  if (name === "seed")
+    throw new Error(
+      "seed: all passwords and keys of the cloud are derived from it. Fix: if the stack has no cloud, delete it in an editor",
+    );
+  const { file, before, after, source } = planEdit(stack, option, undefined);
+  if (before === after) {
+    refuseUnknown(option, source.raw);
+    console.error(`${file} doesn't set ${name}`);
+    return;
+  }
+  review(stack, source, ({ path, what }) => path === name && what.startsWith("is missing"));
+  writeProjectFile(file, after);
+}
+
+function setSecret(stack: string, option: Path, text: string): void {
+  const [block = "", ...rest] = option.map(String);
+  const key = keyFor(editableStack(stack, block), block);
+  const options = withValue(withoutSecretOptions(rawOptions(stack).options), option, text);
+  review(stack, withFiles(options, ROOT), (mistake) => isAbout(mistake, option));
+  // The first command on a new stack can be this one.
+  ensureStack(stack);
+  keepingLayout(stack, () => {
+    pulumi(
+      ["config", "set", "--stack", stack, "--secret", "--path", [key, ...rest].join(".")],
+      `${text}\n`,
+    );
+  });
+}
+
+/** Also if it has mistakes: the change may be what corrects them. */
+function currentSource(stack: string): Source {
+  return withFiles(withoutSecretOptions(rawOptions(stack).options), ROOT);
+}
+
+function isAbout({ path, unfinished }: Mistake, option: Path): boolean {
+  const name = formatPath(option);
+  const isItsFile = option[0] === "config" && path === `config["${String(option[1])}"]`;
+  return (
+    !unfinished &&
+    (isItsFile || path === name || path.startsWith(`${name}.`) || path.startsWith(`${name}[`))
+  );
+}
+
+/** Refuses mistakes of the changed option. Others are warnings, because a change of several options takes several commands. */
+function review(stack: string, source: Source, refuses: (mistake: Mistake) => boolean): void {
+  const result = checked(stack, () => source);
+  if (!(result instanceof ConfigError)) {
+    for (const line of result.warnings) console.error(`warning: ${line}`);
+    return;
+  }
+  const refused = result.lines.filter((_, i) => source.unreadable ?? refuses(result.mistakes[i]!));
+  if (refused.length > 0) throw new Error(`${refused.join("\n")}\nNothing was changed.`);
+  for (const line of result.lines) console.error(`warning: still to correct: ${line}`);
+}

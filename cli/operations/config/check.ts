@@ -1,0 +1,31 @@
+import { type Cloud, ConfigError, resolveSource, type Source } from "../../../components/config";
+import type { Resolved } from "../../../components/config/parse";
+import { type Context, iniFiles } from "../../../components/core/deploy";
+import { refuseUnusedOptions } from "../../../components/core/options";
+import type { Host } from "../../../components/hosts/host";
+import { namesOf } from "../../project/stack-file";
+
+/** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
+export function checked(stack: string, source: () => Source): Resolved | ConfigError {
+  try {
+    const resolved = resolveSource(source(), namesOf(stack));
+    if (Object.keys(resolved.cloud.config).length > 0) checkFileNames(resolved.cloud);
+    return resolved;
+  } catch (error) {
+    if (error instanceof ConfigError) return error;
+    throw error;
+  }
+}
+
+/** Which files a host has depends on its roles alone, so what a backend adds can stay blank. */
+function checkFileNames(cloud: Cloud): void {
+  const hosts: Context["hosts"] = cloud.hosts.map((host): Host => ({
+    ...host,
+    nics: { management: "", tunnel: "", storage: "", external: "" },
+    providerNic: "",
+    confinesGuests: true,
+    connection: { host: host.name },
+    up: [],
+  }));
+  refuseUnusedOptions(cloud, iniFiles({ cloud, hosts } as Context));
+}

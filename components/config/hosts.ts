@@ -1,0 +1,33 @@
+import type { Cloud, HostConfig, Role } from "./cloud";
+import { once } from "./once";
+
+/** Questions about a cloud's hosts. */
+
+/** The hosts that have a role, by id. */
+export function hostsWith(cloud: Pick<Cloud, "hosts">, role: Role): readonly HostConfig[] {
+  return withRole(cloud.hosts, role);
+}
+
+const withRole = once((hosts: Cloud["hosts"], role: Role): readonly HostConfig[] =>
+  hosts.filter((host) => host.roles.includes(role)),
+);
+
+/** Management addresses of the other controllers. */
+export function otherControllers(
+  cloud: Pick<Cloud, "hosts">,
+  host: Pick<HostConfig, "name">,
+): string[] {
+  return hostsWith(cloud, "controller")
+    .filter(({ name }) => name !== host.name)
+    .map(({ addresses }) => addresses.management);
+}
+
+/** The hosts that are there: not those whose state is `absent`. */
+export function presentHosts<H extends Pick<HostConfig, "state">>(hosts: readonly H[]): H[] {
+  return hosts.filter(({ state }) => state !== "absent");
+}
+
+/** What the cloud calls a host. RabbitMQ, Ceph and Nova agree on a name only if it has no domain. */
+export function shortName(name: string): string {
+  return name.trim().toLowerCase().replace(/\..*/, "");
+}

@@ -1,0 +1,11 @@
+/** Chosen: ten times the largest cloud that the tests preview. Larger input is refused before it can take minutes or all memory. */
+export const LIMITS = {
+  fileBytes: 2 ** 20,
+  aliases: 5000,
+  /** After aliases are expanded. */
+  values: 200_000,
+  depth: 32,
+  hosts: 1000,
+  /** Pulumi passes a stack's options in one environment variable, and Linux limits that to 128 KiB (MAX_ARG_STRLEN). */
+  optionBytes: 2 ** 17,
+} as const;

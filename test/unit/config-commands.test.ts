@@ -1,0 +1,107 @@
+import test from "ava";
+import { parse } from "yaml";
+import { withContent } from "../../cli/project/yaml-edit";
+import { type Path, withValue } from "../../components/config/tree";
+import { parseYaml } from "../../components/config/yaml";
+import { optionsOf, parsedCloud } from "../fixtures/config/fixtures";
+import { added, edited, EXAMPLE, SAME } from "../fixtures/config/spellings";
+import { Site, splitHosts } from "./support/site";
+
+// ./cloud config on a machine that has only Node.js.
+
+test.serial("check prints the configuration and its warnings, and no secret", async (t) => {
+  const text = edited(EXAMPLE, added("nova: {debug: true}"), added("seed: {secure: v1:abc}"));
+  const configuration = parsedCloud({ ...optionsOf(EXAMPLE), nova: { debug: true } }, "dev");
+  const site = new Site(t, text);
+  const { status, stdout, stderr } = await site.config("check");
+  t.is(status, 0, stderr);
+  t.deepEqual(parse(stdout), configuration);
+  t.regex(stderr, /^warning: openstack-ha:nova\.debug: .*\n$/);
+  const warnings = [stderr.slice("warning: ".length, -1)];
+  t.deepEqual(JSON.parse((await site.config("check --json")).stdout), {
+    errors: [],
+    warnings,
+    configuration,
+  });
+});
+
+// prettier-ignore
+for (const [name, text, message] of [
+  ["an empty file", "", /^Pulumi\.dev\.yaml: the file is empty\. Fix: /],
+  ["an option outside of config", `\nopenstack-ha:neutron: {}\n${EXAMPLE}`, /^Pulumi\.dev\.yaml:2: openstack-ha:neutron: .* Fix: indent it/],
+  ["an encrypted option", edited(EXAMPLE, ["RegionOne", "{secure: v1:abc}"]), /region: is encrypted/],
+  ["a misspelt file", edited(EXAMPLE, added("config: {nova.cnf: {a: {b: 1}}}")), /did you mean nova\.conf/],
+  ["more than Pulumi can pass", edited(EXAMPLE, added(`own: ${"x".repeat(2 ** 17)}`)), /move the hosts to inventory\.file/],
+] as const) {
+  test.serial(`check finds ${name}`, async (t) => {
+    const { status, stdout } = await new Site(t, text).config("check --json");
+    t.is(status, 1);
+    t.regex((JSON.parse(stdout) as { errors: string[] }).errors.join("\n"), message);
+  });
+}
+
+for (const [words, message] of [
+  ["set haproxy.fal 3", /haproxy\.fal: there is no such option\. Fix: did you mean fall\?/],
+  ["set haproxy.fall 30", /30 is too large/],
+  ["set hosts[8].id 021", /leading zero/],
+  ["set hosts[20].id 99", /expected an index up to 12/],
+  ["set secretVersions.nova-bd 2", /did you mean nova-db/],
+  ["set region Paris --secret", /leave out --secret/],
+  ["unset haproxy.fal", /did you mean fall/],
+  ["unset vips.public", /vips\.public: is missing/],
+  ["unset seed", /are derived from it/],
+] as const) {
+  test.serial(`${words} is refused, and writes nothing`, async (t) => {
+    const site = new Site(t, EXAMPLE);
+    const { status, stderr } = await site.config(words);
+    t.is(status, 2);
+    t.regex(stderr, message);
+    t.is(site.read(), EXAMPLE);
+  });
+}
+
+test.serial("set and unset change one option, and no other line", async (t) => {
+  const text = edited(EXAMPLE, ...Object.values(SAME).flat());
+  const site = new Site(t, text);
+  t.like(await site.config("set nova.cpuAllocationRatio", "1.5\n"), { status: 0, stderr: "" });
+  t.is(site.read(), `${text}  openstack-ha:nova:\n    cpuAllocationRatio: 1.5\n`);
+  await site.config("unset nova.cpuAllocationRatio");
+  await site.config("set openstack-ha:vips.internal 10.20.0.9");
+  t.is(site.read(), edited(text, ["internal: 10.20.0.10", "internal: 10.20.0.9"]));
+});
+
+test.serial("set corrects one mistake in inventory.file, and names the next", async (t) => {
+  const [stack, hosts] = splitHosts(edited(EXAMPLE, ["id: 21", "id: 021"], ["id: 22", "id: 022"]));
+  const site = new Site(t, stack);
+  site.write(hosts, "hosts.yaml");
+  const { status, stderr } = await site.config("set hosts[8].id 21");
+  t.is(status, 0);
+  t.regex(stderr, /^warning: still to correct: hosts\.yaml:\d+: hosts\[9\]\.id: 022 .*\n$/);
+  t.deepEqual([site.read(), site.read("hosts.yaml")], [stack, hosts.replace("id: 021", "id: 21")]);
+});
+
+test.serial("options that need each other can be set one after the other", async (t) => {
+  const site = new Site(t, edited(EXAMPLE, [/ {2}openstack-ha:tls.*\n/, ""]));
+  const { status, stderr } = await site.config("set tls.certificate tls/production.example.pem");
+  t.is(status, 0);
+  t.regex(stderr, /still to correct: openstack-ha:tls\.authority/);
+});
+
+// prettier-ignore
+const EDITS: Record<string, [before: string, path: Path, value: unknown, after: string]> = {
+  "comments stay": ["# a\nb: 1 # c\n\nd:   021    # e\n", ["b"], 2, "# a\nb: 2 # c\n\nd:   021    # e\n"],
+  "the file's style stays": ["a:\r\n- { b: 1 }\r\n", ["a", 0, "c"], 2, "a:\r\n- { b: 1, c: 2 }\r\n"],
+  "an empty file": ["", ["a", "b"], 1, "a:\n  b: 1\n"],
+  "text that Pulumi would read as a number": ["a: 1\n", ["a"], "1_0", 'a: "1_0"\n'],
+  "an item goes with its comment": ["- a # 1\n- b # 2\n- c # 3\n", [1], undefined, "- a # 1\n- c # 3\n"],
+  "a merged value is overridden": ["- &a {b: 1}\n- {<<: *a}\n", [1, "b"], 2, "- &a {b: 1}\n- {<<: *a, b: 2}\n"],
+  "a drained host doesn't drain those that merge it": ["- &a {b: 1}\n- {<<: *a}\n", [0, "state"], "drained", "- &a {b: 1, state: drained}\n- {b: 1}\n"],
+  "an alias keeps its value": ["a: &x 1\nb: *x\n", ["a"], 2, "a: 2\nb: 1\n"],
+  "a host with an anchor is removed": ["- &a {b: 1}\n- {<<: *a, c: 2}\n", [0], undefined, "- {c: 2, b: 1}\n"],
+};
+
+for (const [name, [before, path, value, after]] of Object.entries(EDITS)) {
+  test(`editing YAML: ${name}`, (t) => {
+    t.is(withContent(before, "a", withValue(parseYaml(before, "a").value, path, value)), after);
+  });
+}
