@@ -35,6 +35,11 @@ test("every host's resources are to be created, without an error", (t) => {
     diagnostics.filter(({ severity }) => severity === "error"),
     [],
   );
+  const hosts = (options.hosts as { name: string }[]).map(({ name }) => name);
+  const counts = hosts.map(
+    (host) => [host, steps.filter(({ urn }) => nameOf(urn).endsWith(`-${host}`)).length] as const,
+  );
+  for (const [host, count] of counts) t.true(count >= 7, `${host}: ${count}`);
   t.true(steps.every(({ op }) => op === "create"));
   t.false(steps.some(({ urn }) => nameOf(urn).startsWith("lab")));
   t.log(`${outcome.milliseconds} ms, ${steps.length} resources`);
@@ -56,4 +61,25 @@ test("the example names a secrets provider, and has no secret in clear", (t) => 
   t.regex(text, /secretsprovider: /);
   t.regex(text, /encryptedkey: /);
   t.notRegex(text, /openstack-ha:(?:seed|secrets|sshPrivateKey):/);
+});
+
+test("a mistake in the hosts' own file is told by its name", async (t) => {
+  const { hosts, inventory, ...rest } = options;
+  const file = path.join(project.work, "hosts.yaml");
+  // YAML takes JSON.
+  const content = { hosts, ...(inventory as object), bmc: { port: 0 } };
+  fs.writeFileSync(file, JSON.stringify(content));
+  const stack = await project.seededFile(STACK, "split", {
+    ...rest,
+    inventory: { file: "hosts.yaml" },
+  });
+  const { status, stdout, stderr } = await project.pulumi(
+    "preview",
+    "--stack",
+    STACK,
+    "--config-file",
+    stack,
+  );
+  t.not(status, 0);
+  t.regex(stdout + stderr, /hosts\.yaml: bmc\.port: 0 is too small\. Fix: use 1 to 65535/);
 });

@@ -15,6 +15,7 @@ import { needPulumi, REPOSITORY } from "./support/engine";
 // secret of a real one. The stack's own file stays as it is.
 
 const STACK = "dev";
+const CONTROLLERS = ["ctl1", "ctl2", "ctl3"];
 const committed = readStackFile("Pulumi.dev.yaml");
 
 let room: Room;
@@ -38,8 +39,20 @@ async function planOf(change: (options: Options) => void): Promise<Plan> {
   return compare(before, await room.preview());
 }
 
+/** Names of all resources that a plan changes, with the operation. */
+function changed(plan: Plan): string[] {
+  return plan.steps
+    .filter(({ op }) => op !== "same")
+    .map(({ op, urn }) => `${op} ${nameOf(urn)}`)
+    .sort();
+}
+
+function on(hosts: readonly string[], ...steps: readonly string[]): string[] {
+  return steps.flatMap((step) => hosts.map((host) => `update ${step}-${host}`)).sort();
+}
+
 /** What has to hold of every report, and the text of this one as it was read by a person. */
-function checked(t: ExecutionContext, plan: Plan, name: string): void {
+function checked(t: ExecutionContext, plan: Plan, name: string): string {
   const text = report(plan, { stack: STACK });
   t.true(Buffer.byteLength(text) <= 60_000);
   t.deepEqual(
@@ -50,10 +63,12 @@ function checked(t: ExecutionContext, plan: Plan, name: string): void {
     "no changed resource is left out",
   );
   matchFile(t, `report/${name}.md`, text);
+  return text;
 }
 
 test.serial("nothing is changed: nothing is said", async (t) => {
   const plan = await planOf(() => undefined);
+  t.deepEqual(changed(plan), []);
   t.true(plan.steps.length >= 295);
   checked(t, plan, "nothing");
 });
@@ -64,7 +79,18 @@ test.serial(
     const plan = await planOf((options) => {
       set(options, "haproxy.fall", 3);
     });
-    checked(t, plan, "haproxy-fall");
+    t.deepEqual(changed(plan), on(CONTROLLERS, "haproxy-configure", "haproxy-start"));
+    t.deepEqual(
+      eventsOf(plan).map(({ apiCallsMayFail, hosts, how, what }) => ({
+        apiCallsMayFail,
+        hosts,
+        how,
+        what,
+      })),
+      [{ apiCallsMayFail: false, hosts: CONTROLLERS, how: "reloads", what: "HAProxy" }],
+    );
+    const text = checked(t, plan, "haproxy-fall");
+    t.is(text.match(/^\+ +default-server .* fall 3 /gm)?.length, 1, "one diff for three hosts");
   },
 );
 
@@ -72,7 +98,13 @@ test.serial("a secret in a new version: by its number, on every host that uses i
   const plan = await planOf((options) => {
     set(options, "secretVersions.keystone-db", 2);
   });
-  checked(t, plan, "secret-version");
+  t.deepEqual(
+    changed(plan),
+    on(CONTROLLERS, "base-secrets", "keystone-bootstrap", "keystone-configure", "keystone-start"),
+  );
+  const text = checked(t, plan, "secret-version");
+  t.regex(text, /secret `keystone-db`: version 1 to 2/);
+  t.true(eventsOf(plan).some(({ how, what }) => how === "reloads" && what === "Keystone"));
 });
 
 test.serial("a rotation of token keys restarts nothing", async (t) => {
@@ -89,7 +121,9 @@ test.serial(
     const plan = await planOf((options) => {
       set(options, "vips.public", "10.77.3.20");
     });
-    checked(t, plan, "vip-move");
+    const text = checked(t, plan, "vip-move");
+    t.regex(text, /^## `dev`: the APIs' address changes, .*\n\n\*\*`vip-public` changes its addr/);
+    t.regex(text, /clients of 10\.77\.3\.10 fail until they use 10\.77\.3\.20/);
   },
 );
 
@@ -104,6 +138,13 @@ test.serial(
         failureDomain: "rack3",
       });
     });
+    const created = changed(plan).filter((each) => each.startsWith("create "));
+    t.true(created.includes("create lab-host-cmp3"));
+    t.true(created.every((each) => each.endsWith("cmp3")));
+    t.deepEqual(
+      changed(plan).filter((each) => /delete|replace/.test(each)),
+      [],
+    );
     checked(t, plan, "new-compute");
   },
 );
@@ -114,7 +155,9 @@ test.serial(
     const plan = await planOf((options) => {
       (options.hosts as object[]).pop();
     });
-    checked(t, plan, "removed-compute");
+    const text = checked(t, plan, "removed-compute");
+    t.regex(text, /\*\*`the host with its disk` is deleted\*\*/);
+    t.true(changed(plan).includes("delete lab-host-cmp2"));
   },
 );
 
@@ -144,7 +187,8 @@ test.serial(
       hosts[2]!.roles = ["controller", "storage"];
       hosts[3]!.roles = ["compute", "network"];
     });
-    checked(t, plan, "role-moved");
+    const text = checked(t, plan, "role-moved");
+    t.regex(text, /nothing is undone|is refused/);
   },
 );
 
@@ -166,6 +210,8 @@ test.serial(
     try {
       await other.configure(stackFileText(committed));
       const plan = compare(before, await other.preview());
+      t.deepEqual(changed(plan), on(CONTROLLERS, "rabbitmq-start"));
+      t.deepEqual(eventsOf(plan), []);
       checked(t, plan, "script");
     } finally {
       other.close();

@@ -162,6 +162,15 @@ const CHECKERS: Readonly<Record<string, Checker>> = {
       [/ {4}timeout client .*\n/g, "", /missing timeouts/],
     ],
   },
+  corosync: {
+    file: "/etc/corosync/corosync.conf",
+    ask: ({ image }) => image.run("corosync -t -c /etc/corosync/corosync.conf"),
+    slips: [
+      ["transport: knet", "transport: pigeon", /Invalid transport type/],
+      [/nodeid: 12/, "nodeid: 11", /Nodeid 11 appears twice/],
+      [/ring0_addr: (\S+)/, "ring0_addr: $1.9", /failed to parse (node|bindnet) address/],
+    ],
+  },
   mariadbd: {
     file: "/etc/mysql/mariadb.conf.d/90-openstack-ha.cnf",
     ask: askMariadb,
@@ -171,6 +180,45 @@ const CHECKERS: Readonly<Record<string, Checker>> = {
       // These two it takes, as a prefix and as 10.
       ["wsrep_node_name", "wsrep_node_nam", /wsrep_node_nam is not an option/],
       [/max_connections = .*/, "max_connections = many", /max_connections = many is taken as 10/],
+    ],
+  },
+  memcached: {
+    file: "/etc/memcached.conf",
+    ask: ({ image, plan, host }) => {
+      const address = listenAddress(filesOn(plan, host).get("/etc/memcached.conf")!.content);
+      return image.run(`
+/usr/share/memcached/scripts/systemd-memcached-wrapper /etc/memcached.conf & pid=$!
+for i in {1..50}; do
+  kill -0 $pid 2>/dev/null || exit 1
+  answer=$(printf 'stats settings\\r\\nquit\\r\\n' | socat -t 1 - TCP:${address}:11211 2>/dev/null) && break
+  sleep 0.1
+done
+kill $pid; wait $pid
+grep -q '^STAT maxconns ' <<<"$answer"`);
+    },
+    slips: [
+      [/^-m .*$/m, "-m lots", /memory|lots|invalid/i],
+      ["-U 0", "--no-udp-please", /unrecognized option|invalid option/],
+    ],
+  },
+  "rabbitmq.conf, by RabbitMQ's schema": {
+    file: "/etc/rabbitmq/rabbitmq.conf",
+    ask: ({ image }) =>
+      image.run(String.raw`
+cd /usr/lib/rabbitmq/lib/rabbitmq_server-*/plugins
+erl -noshell -pa */ebin -eval '
+  Schema = cuttlefish_schema:files(filelib:wildcard("rabbit-*/priv/schema/*.schema")),
+  Result = cuttlefish_generator:map(Schema, cuttlefish_conf:file("/etc/rabbitmq/rabbitmq.conf")),
+  case Result of
+    {error, Phase, {errorlist, Errors}} ->
+      [io:format("~s: ~s~n", [Phase, cuttlefish_error:xlate(Error)]) || {error, Error} <- Errors], halt(1);
+    {error, Error} -> io:format("~p~n", [Error]), halt(1);
+    _ -> halt(0)
+  end.'`),
+    slips: [
+      ["cluster_partition_handling = autoheal", "cluster_partition_handling = heal", /heal/],
+      ["default_queue_type", "default_queu_type", /default_queu_type/],
+      [/listeners\.tcp\.1 = .*/, "listeners.tcp.1 = here", /listeners\.tcp/],
     ],
   },
   "rabbitmq-env.conf, by Erlang": {
@@ -191,6 +239,30 @@ erl $RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS -noshell -eval '
       [/NODENAME=rabbit@/, "NODENAME=rabbit-", /^$/],
     ],
   },
+  "enabled_plugins, by Erlang": {
+    file: "/etc/rabbitmq/enabled_plugins",
+    ask: ({ image }) =>
+      image.run(
+        `erl -noshell -eval '{ok, [Names]} = file:consult("/etc/rabbitmq/enabled_plugins"), true = is_list(Names), halt(0).'`,
+      ),
+    slips: [["[].", "[]", /badmatch/]],
+  },
+  "keystone.conf, by oslo.config": {
+    file: "/etc/keystone/keystone.conf",
+    ask: ({ image }) =>
+      image.run(
+        `oslo-config-validator --fatal-warnings --input-file /etc/keystone/keystone.conf ${OSLO_NAMESPACES.map((name) => `--namespace ${name}`).join(" ")} && ${keystoneValues}`,
+      ),
+    slips: [
+      [
+        "max_active_keys",
+        "max_activ_keys",
+        /fernet_tokens\/max_activ_keys is not part of the sample config/,
+      ],
+      [/max_active_keys = \d+/, "max_active_keys = some", /max_active_keys|some/],
+      [/max_pool_size = \d+/, "max_pool_size = several", /max_pool_size|several/],
+    ],
+  },
   "keystone-uwsgi.ini, by uWSGI": {
     file: "/etc/keystone/keystone-uwsgi.ini",
     ask: ({ image }) =>
@@ -198,6 +270,72 @@ erl $RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS -noshell -eval '
         "timeout 60 uwsgi_python3 --strict --no-server --ini /etc/keystone/keystone-uwsgi.ini",
       ),
     slips: [["thunder-lock", "thunderlock", /unknown config directive: thunderlock/]],
+  },
+  "galera-check.service, by systemd": {
+    file: "/etc/systemd/system/galera-check.service",
+    ask: ({ image }) => verifyUnit(image, "galera-check.service"),
+    slips: [
+      ["Restart=always", "Restart=allways", /Failed to parse Restart=allways/],
+      ["RestartSec=1", "RestratSec=1", /Unknown key/],
+      ["galera-check.py", "galera-czech.py", /galera-czech\.py is not executable|No such file/],
+    ],
+  },
+  "keystone's drop-in, by systemd": {
+    file: "/etc/systemd/system/keystone.service.d/openstack-ha.conf",
+    ask: ({ image }) => verifyUnit(image, "keystone.service"),
+    slips: [
+      ["ExecStart=\n", "", /more than one ExecStart=/],
+      ["/usr/bin/uwsgi_python3", "/usr/bin/uwsgi_python9", /uwsgi_python9/],
+    ],
+  },
+  "the kernel's settings, by the kernel": {
+    file: "/etc/sysctl.d/90-openstack-ha.conf",
+    // In a network namespace of its own, and nothing but what belongs to one.
+    ask: ({ image }) =>
+      image.run(String.raw`
+set -e
+while IFS=' =' read -r key value; do
+  [[ $key == [a-z]* ]] || continue
+  [[ $key == net.ipv4.* ]] || { echo "$key is not the network's: have it checked in another way"; exit 1; }
+  sysctl --write "$key=$value" >/dev/null
+  [[ $(sysctl -n "$key") == "$value" ]]
+done </etc/sysctl.d/90-openstack-ha.conf`),
+    slips: [
+      ["tcp_retries2", "tcp_retries3", /cannot stat|No such file/],
+      [/tcp_syn_retries = \d+/, "tcp_syn_retries = 999", /Invalid argument|tcp_syn_retries/],
+      ["net.ipv4.ip_nonlocal_bind", "vm.swappiness", /is not the network's/],
+    ],
+  },
+  "/etc/hosts, by the resolver": {
+    file: "/etc/hosts",
+    ask: ({ image, plan, host }) => {
+      const wanted = new Map<string, string>();
+      for (const line of filesOn(plan, host).get("/etc/hosts")!.content.split("\n")) {
+        const [address, ...names] = line.replace(/#.*/, "").trim().split(/\s+/);
+        for (const name of names) if (!address!.includes(":")) wanted.set(name, address!);
+      }
+      return image.run(
+        [...wanted]
+          .map(
+            ([name, address]) =>
+              `getent ahostsv4 ${name} | grep -q '^${address} ' || { echo "${name}?"; exit 1; }`,
+          )
+          .join("\n"),
+      );
+    },
+    slips: [[/^(\d+\.\d+\.\d+)\.(\d+) internal/m, "$1.999 internal", /internal/]],
+  },
+  "the BMC's password": {
+    file: "/etc/openstack-ha/bmc-password",
+    ask: ({ image, plan, host }) => {
+      const { value } = (
+        JSON.parse(stdin(plan, `base-secrets-${host}`)) as Record<string, { value: string }>
+      )["pacemaker-bmc"]!;
+      return image.run(
+        `[[ $(</etc/openstack-ha/bmc-password) == ${value} ]] || { echo "another password"; exit 1; }`,
+      );
+    },
+    slips: [[/^./, "~", /another password/]],
   },
 };
 
@@ -346,15 +484,28 @@ for (const each of OSLO_FILES) {
   }
 }
 
-checked("an option that there is not is found", (t) => {
-  const { image } = subjectOf(HOSTS[0]!);
-  const placement = OSLO_FILES.find(({ file }) => file.includes("placement"))!;
-  const good = image.read(placement.file);
-  image.must(`cat >'${placement.file}'`, good.replace("max_pool_size", "max_poolsize"));
-  const found = unknownOptions(image, placement);
-  image.must(`cat >'${placement.file}'`, good);
-  t.regex(found.join(), /^\w+\/max_poolsize$/);
-});
+for (const [file, from, to] of [
+  ["/etc/cinder/cinder.conf", "rabbit_quorum_queue", "rabbit_quorum_queues"],
+  ["/etc/glance/glance-api.conf", "enabled_import_methods", "enabled_import_method"],
+  ["/etc/neutron/neutron.conf", "global_physnet_mtu", "global_physical_mtu"],
+  ["/etc/neutron/plugins/ml2/ml2_conf.ini", "ovn_sb_connection", "ovn_sb_conection"],
+  ["/etc/neutron/neutron_ovn_metadata_agent.ini", "nova_metadata_host", "nova_metadata_hosts"],
+  ["/etc/nova/nova.conf", "rabbit_stream_fanout", "rabbit_stream_fan_out"],
+  ["/etc/placement/placement.conf", "max_pool_size", "max_poolsize"],
+] as const) {
+  const each = OSLO_FILES.find((entry) => entry.file === file)!;
+  checked(`${each.file}: an option that there is not is found`, (t) => {
+    const { image } = subjectOf(each.places[0]!);
+    const good = image.read(each.file);
+    const broken = good.replace(`\n${from} = `, `\n${to} = `);
+    t.not(broken, good, from);
+    image.must(`cat >'${each.file}'`, broken);
+    const found = unknownOptions(image, each);
+    image.must(`cat >'${each.file}'`, good);
+    t.is(found.length, 1, found.join());
+    t.true(found[0]!.endsWith(`/${to}`), found.join());
+  });
+}
 
 for (const place of [...HOSTS, ...COMPUTES]) {
   checked(`${place[0].name} ${place[1]}: systemd takes every unit and drop-in as it is`, (t) => {
@@ -727,3 +878,53 @@ kill -QUIT $pid
     t.is(said.status, 0, said.output);
   },
 );
+
+for (const place of [...HOSTS, ...COMPUTES]) {
+  const [{ name }, host] = place;
+  checked(`${name} ${host}: every script is one that the host's shell can read`, (t) => {
+    const { plan, image } = subjectOf(place);
+    const scripts = stepsOf(plan).filter(
+      ({ document }) => document.step.host === host && document.script,
+    );
+    for (const { resource, document } of scripts) {
+      t.deepEqual(image.run("bash -n", document.script), { status: 0, output: "" }, resource.name);
+    }
+  });
+}
+
+/** What may stand in keystone.conf. */
+const OSLO_NAMESPACES = [
+  "keystone",
+  "oslo.cache",
+  "oslo.concurrency",
+  "oslo.db",
+  "oslo.log",
+  "oslo.messaging",
+  "oslo.middleware",
+  "oslo.policy",
+  "osprofiler",
+];
+
+/** The validator knows names; values are looked at when they are read. */
+const keystoneValues = `python3 - <<'END'
+import configparser, sys
+import keystone.conf
+from oslo_db import options
+keystone.conf.configure()
+keystone.conf.set_config_defaults()
+conf = keystone.conf.CONF
+options.set_defaults(conf)
+from oslo_middleware import http_proxy_to_wsgi
+conf([], project="keystone", default_config_files=["/etc/keystone/keystone.conf"])
+text = configparser.RawConfigParser(default_section="none")
+text.read("/etc/keystone/keystone.conf")
+for section in text.sections():
+    group = conf if section == "DEFAULT" else conf[section] if section in conf else None
+    for option in text[section] if group is not None else []:
+        if option in group:
+            getattr(group, option)
+END`;
+
+function listenAddress(conf: string): string {
+  return /^-l (\S+)$/m.exec(conf)![1]!;
+}

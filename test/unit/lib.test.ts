@@ -1317,3 +1317,47 @@ serial(
     t.is(r.read("host/arguments").match(/--skip-print-query-on-error/g)!.length, 1);
   },
 );
+
+serial("a lock whose holder died is taken over when it has expired, and not before", async (t) => {
+  const r = clusterHost(t);
+  const expiry = now() + 3;
+  leaveLock(r, "demo", "demo on ctl2", expiry);
+  const outcome = await r.apply(
+    on(r, "ctl1", "with_cluster_lock demo eval 'changed \"at $(date +%s)\"'\n"),
+  );
+  const { status, said: line } = said(outcome);
+  t.is(status, 0, line);
+  t.true(Number(/at (\d+)/.exec(line)![1]) > expiry, line);
+});
+
+serial("a unit's first start needs no cluster; once it runs, nothing is done", async (t) => {
+  const r = serviceManager(room(t));
+  r.write("host/demo.conf", "a\n");
+  t.deepEqual(said(await r.check(UNIT(r))).status, 3);
+  t.deepEqual(calls(r), []);
+  t.deepEqual(
+    said(await r.apply(UNIT(r))),
+    fine("changed: enabled demo.service, started demo.service"),
+  );
+  t.deepEqual(calls(r), ["enable demo.service", "reset-failed demo.service", "start demo.service"]);
+  t.deepEqual(said(await r.apply(UNIT(r))), fine("unchanged"));
+  t.is((await r.check(UNIT(r))).status, 0);
+  t.deepEqual(calls(r), []);
+});
+
+serial("a unit that was stopped is started, not restarted", async (t) => {
+  const r = serviceManager(room(t));
+  r.write("host/demo.conf", "a\n");
+  await r.apply(UNIT(r));
+  fs.rmSync(r.at("units/demo.service.active"));
+  t.deepEqual(said(await r.apply(UNIT(r))), fine("changed: started demo.service"));
+});
+
+serial("of units that start at once, the one that does not come up is named", async (t) => {
+  const r = serviceManager(room(t));
+  r.write("host/demo.conf", "a\n");
+  r.write("units/b.service.broken", "");
+  const { status, said: line } = said(await r.apply(UNITS(r, IMPATIENT)));
+  t.is(status, 1);
+  t.regex(line, /, got: b\.service: bind: address already in use; log: /);
+});

@@ -19,6 +19,7 @@ import {
   type PlannedStep,
   type Registered,
 } from "./support/plan";
+import { waitsFor } from "./support/order";
 import { matchFile } from "./support/snapshots";
 import { validCloud } from "./support/valid-cloud";
 
@@ -141,17 +142,6 @@ function byName(a: Registered, b: Registered): number {
 function direct(plan: Planned, { dependsOn }: Registered): string[] {
   const indirect = new Set(dependsOn.flatMap((each) => [...waitsFor(plan, each)]));
   return dependsOn.filter((each) => !indirect.has(each));
-}
-
-/** All that has to be there before a resource. */
-function waitsFor(plan: Planned, name: string, found = new Set<string>()): Set<string> {
-  for (const each of plan.named(name).dependsOn) {
-    if (!found.has(each)) {
-      found.add(each);
-      waitsFor(plan, each, found);
-    }
-  }
-  return found;
 }
 
 // ---- Order ------------------------------------------------------------------------------------------------------
@@ -670,6 +660,27 @@ test.serial(
     const bigger = structuredClone(development.options);
     (bigger.hosts as unknown[]).push({ name: "new", roles: ["storage"], id: 31 });
     const changed = changes(dev, await planOf(bigger));
+    t.deepEqual(
+      changed.filter((name) => name.endsWith("-new")),
+      [
+        "base-configure-new",
+        "base-install-new",
+        "base-runner-new",
+        "base-secrets-new",
+        "ceph-bootstrap-new",
+        "ceph-client-configure-new",
+        "ceph-client-install-new",
+        "ceph-client-verify-new",
+        "ceph-configure-new",
+        "ceph-install-new",
+        "ceph-start-new",
+        "host-new",
+        "lab-host-new",
+        "watchdog-configure-new",
+        "watchdog-install-new",
+        "watchdog-start-new",
+      ],
+    );
     t.deepEqual(grouped(changed.filter((name) => !name.endsWith("-new"))), [
       "base-configure-*",
       // Four storage hosts have three monitors, as three have. Ceph's clients wait for all of them.
@@ -898,4 +909,26 @@ test.serial(
 
 function assert(condition: boolean, what: string): void {
   if (!condition) throw new Error(`not so: ${what}`);
+}
+
+test.serial(
+  "an equal configuration, written in another order, is an equal plan to the byte",
+  async (t) => {
+    const reordered = Object.fromEntries(
+      Object.entries(structuredClone(development.options))
+        .reverse()
+        .map(([name, value]) => [
+          name,
+          isMap(value) ? Object.fromEntries(Object.entries(value).reverse()) : value,
+        ]),
+    );
+    (reordered.hosts as unknown[]).reverse();
+    const other = await planOf(reordered);
+    t.deepEqual(changes(dev, other), []);
+    t.is(JSON.stringify(other.outputs), JSON.stringify(dev.outputs));
+  },
+);
+
+function isMap(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

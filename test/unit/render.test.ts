@@ -6,24 +6,19 @@ import { LAB_DEFAULTS } from "../../components/config/lab-defaults";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { findSecret } from "../../components/config/secret-names";
 import { SERVICES } from "../../components/services";
-import type { Cloud } from "../../components/config";
+import { ini, lines, uuidFor } from "../../components/core/render";
 import { sortedJson } from "../../components/core/step";
-import { parsedCloud, type Options } from "../fixtures/config/fixtures";
-import { clouds, development, five, type SnapshotCloud } from "./support/clouds";
-import { planOf, stepsOf, type Document, type Planned } from "./support/plan";
-import { filesOf, hostsOf, labSpecs, type RenderedFile } from "./support/rendered";
+import { type Options } from "../fixtures/config/fixtures";
+import { clouds, development, five } from "./support/clouds";
+import { cloudOf, planExamples, plans, sectionsOf, texts } from "./support/examples";
+import { stepsOf, type Document, type Planned } from "./support/plan";
+import { filesOf, filesOn, hostsOf, labSpecs, type RenderedFile } from "./support/rendered";
 import { matchFolder } from "./support/snapshots";
 
 // Every text that the program writes for a host, as plain files under snapshots/, for three clouds. The daemons' own
 // checkers are asked about the same texts in checkers.test.ts.
 
-const plans = new Map<string, Planned>();
-
-test.before(async () => {
-  for (const { name, stack, options } of clouds) {
-    plans.set(name, await planOf(options, { stack }));
-  }
-});
+test.before(planExamples);
 
 for (const { name } of clouds) {
   test(`${name}: every rendered text is as reviewed`, (t) => {
@@ -110,42 +105,6 @@ test("sortedJson: equal values are equal texts, however they were put together",
 });
 
 // ---- What has to be so in the files, whatever else is in them ---------------------------------------------------
-
-interface Text extends RenderedFile {
-  readonly cloud: Cloud;
-}
-
-/** Every file of every cloud whose path matches. */
-function texts(path: RegExp): Text[] {
-  return clouds.flatMap((each) =>
-    filesOf(plans.get(each.name)!)
-      .filter((file) => path.test(file.path))
-      .map((file) => ({ ...file, cloud: cloudOf(each) })),
-  );
-}
-
-function cloudOf({ stack, options }: SnapshotCloud): Cloud {
-  return parsedCloud(options, stack);
-}
-
-type Sections = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
-
-/** An INI file or a systemd unit: values by section and option. */
-function sectionsOf(content: string): Sections {
-  const sections = new Map<string, Map<string, string[]>>();
-  let section = new Map<string, string[]>();
-  for (const line of content.split("\n")) {
-    const [, heading] = /^\[(.*)\]$/.exec(line) ?? [];
-    const [, key, value] = /^([^#\s=][^=]*?)\s*=\s*(.*)$/.exec(line) ?? [];
-    if (heading !== undefined) {
-      section = sections.get(heading) ?? new Map<string, string[]>();
-      sections.set(heading, section);
-    } else if (key !== undefined && value !== undefined) {
-      section.set(key, [...(section.get(key) ?? []), value]);
-    }
-  }
-  return sections;
-}
 
 test("no password stands in a file: where one belongs, its name does", (t) => {
   let seen = 0;
@@ -374,3 +333,66 @@ function labTexts(plan: Planned): [string, string][] {
     return [`lab/${name}.json`, `${JSON.stringify(shown, null, 2)}\n`];
   });
 }
+
+for (const { name } of clouds) {
+  test(`${name}: each file is written by one step a host`, (t) => {
+    for (const host of hostsOf(plans.get(name)!)) {
+      const files = filesOf(plans.get(name)!).filter((file) => file.host === host);
+      t.is(new Set(files.map((file) => file.path)).size, files.length, host);
+      t.is(filesOn(plans.get(name)!, host).size, files.length);
+    }
+  });
+}
+
+test("ini: sections in the order given, options sorted", (t) => {
+  t.is(
+    ini({ zeta: { b: 2, a: "text", c: true }, alpha: {} }),
+    "# Written by openstack-ha: a change made here is lost at the next `pulumi up`.\n\n" +
+      "[zeta]\na = text\nb = 2\nc = true\n\n[alpha]\n",
+  );
+});
+
+test("lines: a heading, then the lines", (t) => {
+  t.deepEqual(lines("a", "", "b").split("\n").slice(1), ["a", "", "b", ""]);
+});
+
+test("uuidFor: an identifier that a cloud keeps, and shares with no other and with nothing else", (t) => {
+  const dev = { stack: "dev" };
+  // The store knows itself by it: another value here is a store that its monitors do not take part in.
+  t.is(uuidFor(dev, "ceph"), "18acaaf0-a184-853d-874b-4db4c2c801f1");
+  t.is(uuidFor(dev, "ceph"), uuidFor({ stack: "dev" }, "ceph"));
+  const all = [dev, { stack: "other" }].flatMap((cloud) =>
+    ["ceph", "ceph-cinder", "osd-ctl1", "osd-ctl2"].map((what) => uuidFor(cloud, what)),
+  );
+  t.is(new Set(all).size, all.length);
+  // Version 8 and variant 10 of RFC 9562.
+  for (const uuid of all)
+    t.regex(uuid, /^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-8[0-9a-f]{3}-[0-9a-f]{12}$/);
+});
+
+test("a section of a unit has only what systemd reads there", (t) => {
+  for (const { path: file, host, content } of texts(/^\/etc\/systemd\/system\//)) {
+    const sections = sectionsOf(content);
+    t.deepEqual(
+      [...sections.keys()].filter((name) => !["Unit", "Service", "Install"].includes(name)),
+      [],
+      `${host}:${file}`,
+    );
+    for (const name of [
+      "ExecStart",
+      "ExecReload",
+      "Environment",
+      "Restart",
+      "RestartSec",
+      "User",
+    ]) {
+      t.false(sections.get("Unit")?.has(name) ?? false, `${host}:${file} ${name}`);
+    }
+    // An empty ExecStart= clears the one of Debian's unit first.
+    const starts = sections.get("Service")?.get("ExecStart") ?? [];
+    if (file.includes(".service.d/") && starts.length > 0) {
+      t.is(starts.length, 2, `${host}:${file}`);
+      t.is(starts[0], "", `${host}:${file}`);
+    }
+  }
+});

@@ -6,13 +6,13 @@ import { SERVICES } from "../../components/services";
 import { violations } from "../../components/guards/rules";
 import { sortedJson } from "../../components/core/step";
 import { explain } from "../../plan/explain";
-import { type PlanStep } from "../../plan/plan";
+import { type Plan, type PlanStep } from "../../plan/plan";
 import { between, writeReport } from "../../cli/operations/report";
 import { changesOf } from "../../plan/report/changes";
 import { eventsOf, isFor } from "../../plan/report/events";
 import { LEAST_LIMIT, report } from "../../plan/report/markdown";
 import { withoutSecrets } from "../../cli/project/room";
-import { code, fenced, html } from "../../plan/report/text";
+import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
@@ -482,4 +482,43 @@ test("a report that can't be written says so in its place", async (t) => {
   const output = path.join(folder, "report.md");
   await t.throwsAsync(writeReport("dev", { base: folder, output }));
   t.regex(fs.readFileSync(output, "utf8"), /^## `dev`: the preview failed\n\n {4}\S/);
+});
+
+test("a diff is unified, with three lines of context", (t) => {
+  t.is(unifiedDiff("a\n", "a\n"), undefined);
+  t.deepEqual(unifiedDiff("1\n2\n3\n4\n5\n", "1\n2\n3\n4\nfive\n"), {
+    lines: ["@@ -2,4 +2,4 @@", " 2", " 3", " 4", "-5", "+five"],
+    added: 1,
+    removed: 1,
+  });
+  t.deepEqual(unifiedDiff("", "a\n")?.lines, ["@@ -0,0 +1,1 @@", "+a"]);
+  t.deepEqual(unifiedDiff("a\n", "a")?.lines, [
+    "@@ -1,1 +1,1 @@",
+    "-a",
+    "+a",
+    "\\ No newline at end of file",
+  ]);
+});
+
+test("a secret in a new version changes the files that it is in", (t) => {
+  const conf = file("connection = ${secret:keystone-db}\n", "/etc/keystone/keystone.conf");
+  const plan: Plan = {
+    steps: [
+      update(
+        "ctl1",
+        { service: "keystone", ...conf, secrets: { "keystone-db": 1 } },
+        { service: "keystone", ...conf, secrets: { "keystone-db": 2 } },
+      ),
+      update(
+        "ctl1",
+        { service: "keystone", stage: "start" },
+        { service: "keystone", stage: "start", params: { x: 1 } },
+      ),
+    ],
+  };
+  t.deepEqual(
+    eventsOf(plan).map(({ how }) => how),
+    ["reloads"],
+  );
+  t.regex(report(plan, STACK), /secret `keystone-db`: version 1 to 2, used by configure: `ctl1`/);
 });

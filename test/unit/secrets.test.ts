@@ -385,3 +385,10 @@ test("the key of the public VIP's certificate is one that openssl signs with", (
   );
   t.false(error.message.includes(key.split("\n")[1]!));
 });
+
+test.serial("a key pair's halves belong together", async (t) => {
+  const secrets = new Secrets(cloudWith(), inputs());
+  const pair = sshKeyPair({ ...key, name: "ssh-host-ctl1" });
+  t.is(await inside(secrets.value("ssh-host-ctl1")), pair.privateKey);
+  t.is(await inside(secrets.publicKey("ssh-host-ctl1")), pair.publicKey);
+});

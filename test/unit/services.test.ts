@@ -3,7 +3,14 @@ import * as path from "node:path";
 import test from "ava";
 import { scriptFile } from "../../components/core/document";
 import type { Port } from "../../components/core/service";
-import { hostsRunning, SERVICES, servicesIn, servicesOf } from "../../components/services";
+import {
+  hostsRunning,
+  SERVICES,
+  service,
+  type ServiceName,
+  servicesIn,
+  servicesOf,
+} from "../../components/services";
 import type { Cloud } from "../../components/config";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
@@ -86,5 +93,23 @@ test("no service disables or masks what another one of its host starts", (t) => 
         }
       }
     }
+  }
+});
+
+test("a name is used once", (t) => {
+  const names = SERVICES.map(({ name }) => name);
+  t.is(new Set(names).size, names.length);
+  const frontends = SERVICES.flatMap((entry) => entry.frontends ?? []).map(({ name }) => name);
+  t.is(new Set(frontends).size, frontends.length);
+  for (const name of names) t.is(service(name as ServiceName).name, name);
+});
+
+test("a service is for the hosts of a role or more, and only controllers' services make an identity service", (t) => {
+  for (const { name, roles, needsCompute = false } of SERVICES) {
+    t.true(roles.length > 0 && new Set(roles).size === roles.length, name);
+    if (!needsCompute) t.true(roles.includes("controller"), name);
+    // All of a service's own words.
+    const { why, whenItDies, health } = service(name as ServiceName);
+    for (const text of [why, whenItDies, health]) t.true(text.length > 5, name);
   }
 });

@@ -1167,3 +1167,39 @@ test("a host that cannot install it says so in one line", async (t) => {
   );
   t.false(fs.existsSync(r.at(INSTALLED["step.py"]!)));
 });
+
+test("the runner that was brought runs a step", async (t) => {
+  const r = await room(t);
+  await bringRunner(r, ALL_INSTALLED);
+  const child = spawn(r.at(INSTALLED["step.py"]!), [], {
+    env: {
+      PATH: process.env.PATH,
+      OPENSTACK_HA_ETC: r.etc,
+      OPENSTACK_HA_LOG: r.log,
+      OPENSTACK_HA_RUN: r.run,
+      OPENSTACK_HA_STATE: r.state,
+    },
+  });
+  child.stdin.end(JSON.stringify(step({ script: "changed 'hello'" })));
+  succeeds(t, await finish(child), "changed: hello");
+});
+
+test("a wrong mode alone is put right", async (t) => {
+  const r = await room(t);
+  const file = r.write("host/a.conf", "a\n", 0o666);
+  const document = step({ files: { [file]: { content: "a\n", mode: "0600" } } });
+  succeeds(t, await r.apply(document), "changed: 1 files (a.conf)");
+  t.is(r.mode("host/a.conf"), "600");
+  succeeds(t, await r.apply(document), "unchanged");
+});
+
+test("a check of what is as planned says so, with the facts of its service", async (t) => {
+  const r = await room(t);
+  r.write("host/a", "a\n");
+  const document = step({
+    files: { [r.at("host/a")]: { content: "a\n" } },
+    script: 'verify() { echo "3 of 3 members"; }\nverified 5\n',
+  });
+  const { differences, facts } = found(t, await r.check(document));
+  t.deepEqual({ differences, facts }, { differences: [], facts: ["3 of 3 members"] });
+});

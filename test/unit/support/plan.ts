@@ -33,6 +33,7 @@ export interface Registered {
   readonly lifecycleHooks: readonly string[];
   readonly deleteBeforeReplace: boolean;
   readonly ignoreChanges: readonly string[];
+  readonly secretOutputs: readonly string[];
   readonly protect: boolean;
   readonly replacementTrigger: unknown;
 }
@@ -185,6 +186,7 @@ class Recorder extends MockMonitor {
         : [],
       deleteBeforeReplace: request.getDeletebeforereplace(),
       ignoreChanges: request.getIgnorechangesList(),
+      secretOutputs: request.getAdditionalsecretoutputsList(),
       protect: request.getProtect() ?? false,
       replacementTrigger: request.getReplacementTrigger()?.toJavaScript(),
     });
