@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./config.schema.json
 #
 # The development stack: a whole cloud as containers on this machine, with the roles of controller, network and storage on
-# the same three hosts. Every option, its default and its reason are in components/config/schema.ts, and show up in an editor that
+# the same three hosts. Every option, its default and its reason are in docs/options.md, and show up in an editor that
 # reads the line above.
 config:
   openstack-ha:region: RegionOne

@@ -1,6 +1,6 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
-import { dashboardUrl } from "../cli/operations/tempest-conf";
+import { dashboardUrl } from "./core/url";
 import { type Cloud, type CloudOptions, loadCloud, loadSource, loadStackSecrets } from "./config";
 import { type Deployed, Deployment } from "./core/deploy";
 import { Journal } from "./core/journal";

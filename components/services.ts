@@ -1,6 +1,5 @@
-import { type Cloud, type HostConfig, hostsWith, type Role } from "./config";
-import { once } from "./config/once";
-import { optionalServices } from "./config/secret-names";
+import { type Cloud, hostsWith } from "./config";
+import { optionalServices } from "./config/catalogue";
 import { haproxy } from "./ha/haproxy/haproxy";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
 import { base } from "./hosts/base/base";
@@ -25,6 +24,9 @@ import { cephClient } from "./shared/ceph-client/ceph-client";
 import { mariadb } from "./shared/mariadb/mariadb";
 import { memcached } from "./shared/memcached/memcached";
 import { rabbitmq } from "./shared/rabbitmq/rabbitmq";
+import { type Carrier, runsOn } from "./core/runs-on";
+
+export { hostsRunning } from "./core/runs-on";
 
 /** Every service by its name, in the order in which a controller needs them. */
 const ALL = {
@@ -73,37 +75,10 @@ export function servicesIn(cloud: Pick<Cloud, "hosts" | "services">): readonly S
   return SERVICES.filter((each) => (compute || !each.needsCompute) && !left.includes(each.name));
 }
 
-/** Roles and state of a host; the state's default is active. */
-type Carrier = Pick<HostConfig, "roles"> & Partial<Pick<HostConfig, "state">>;
-
 /** The services that run on a host. */
 export function servicesOf(
   cloud: Pick<Cloud, "hosts" | "services">,
   host: Carrier,
 ): readonly Service[] {
   return servicesIn(cloud).filter((each) => runsOn(host, each));
-}
-
-/** The hosts that run a service. */
-export function hostsRunning<H extends Carrier>(
-  { hosts }: { readonly hosts: readonly H[] },
-  { stoppedByDrain, roles }: Pick<Service, "stoppedByDrain" | "roles">,
-): readonly H[] {
-  return hostsRunningAmong(hosts, String(stoppedByDrain === true), ...roles) as readonly H[];
-}
-
-const hostsRunningAmong = once(
-  (hosts: readonly Carrier[], stoppedByDrain: string, ...roles: string[]) =>
-    hosts.filter((host) =>
-      runsOn(host, { stoppedByDrain: stoppedByDrain === "true", roles: roles as Role[] }),
-    ),
-);
-
-function runsOn(
-  host: Carrier,
-  { stoppedByDrain, roles }: Pick<Service, "stoppedByDrain" | "roles">,
-): boolean {
-  return (
-    host.roles.some((role) => roles.includes(role)) && !(stoppedByDrain && host.state === "drained")
-  );
 }

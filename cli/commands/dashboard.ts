@@ -1,7 +1,7 @@
 import * as os from "node:os";
 import { hasCompute } from "../../components/services";
 import { stackCloud } from "../project/stack";
-import { dashboardUrl } from "../operations/tempest-conf";
+import { dashboardUrl } from "../../components/core/url";
 import { announce } from "../terminal";
 import { stackOutputs } from "../project/state";
 

@@ -7,7 +7,7 @@ import { hasCompute } from "../../components/services";
 import { OpenStack, type Thing } from "../../components/access/openstack";
 import { authorityFile } from "../../components/access/credentials";
 import { stackCloud } from "../project/stack";
-import { COMMON, tempestConf } from "../operations/tempest-conf";
+import { commonConf, tempestConf } from "../operations/tempest-conf";
 import { cloudFolder, scriptPath } from "../../components/core/paths";
 import { stackOutputs } from "../project/state";
 import { type Outputs } from "../../components/core/outputs";
@@ -15,7 +15,7 @@ import { type Outputs } from "../../components/core/outputs";
 /** Tempest's own environment "full", without object storage. */
 const FULL = "^(?!tempest\\.api\\.object_storage)(?!.*\\[.*\\bslow\\b.*\\])";
 
-const FILES = path.dirname(COMMON);
+const FILES = scriptPath("tempest");
 const EXCLUDE = path.join(FILES, "exclude.txt");
 /** Builds the test image, and links a folder to it. */
 const PROVIDE = scriptPath("guest/provide");
@@ -85,7 +85,9 @@ export function listTests(
   fs.rmSync(path.join(folder, ".stestr.conf"), { force: true });
   if (!fs.existsSync(path.join(folder, ".stestr")))
     execFileSync(path.join(programs, "stestr"), ["init"], options(folder));
-  const list = ["run", "--config-file", COMMON, "--list-tests", ...selected];
+  const common = path.join(folder, "common.conf");
+  fs.writeFileSync(common, commonConf());
+  const list = ["run", "--config-file", common, "--list-tests", ...selected];
   const printed = execFileSync(path.join(programs, "tempest"), list, {
     ...options(folder),
     encoding: "utf8",

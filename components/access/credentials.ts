@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { stringify } from "yaml";
 import { hasCompute } from "../services";
 import type { Cloud, SshAccess } from "../config";
-import { dashboardUrl } from "../../cli/operations/tempest-conf";
+import { dashboardUrl } from "../core/url";
 import { quoted } from "../core/text";
 import { topologySvg } from "./topology";
 import { cloudFolder } from "../core/paths";

@@ -1,7 +1,7 @@
 import { isMap, valueAt } from "./tree";
 
 /**
- * What a lab sets differently from real servers, and why. All other defaults are in schema.ts and hold everywhere. An option in
+ * What a lab sets differently from real servers, and why. All other defaults hold everywhere. An option in
  * the stack file wins over both.
  */
 export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> = {

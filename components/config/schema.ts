@@ -1,17 +1,8 @@
 import { z } from "zod";
 import { inTheLab } from "./lab-defaults";
-import { optionalServices } from "./secret-names";
+import { optionalServices, SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
 import { FORMER_OPTIONS } from "./former";
-import {
-  address,
-  addressOrName,
-  dnsName,
-  flag,
-  haproxyDuration,
-  integer,
-  label,
-  text,
-} from "./primitives";
+import { address, addressOrName, dnsName, flag, integer, label, text } from "./primitives";
 import { withPrefix } from "./network";
 import { valueAt } from "./tree";
 import { shortName } from "./hosts";
@@ -19,6 +10,8 @@ import { shortName } from "./hosts";
 /**
  * Every option there is: its type, range, default, and where the number comes from. A default is for real servers;
  * lab-defaults.ts has what a lab sets differently.
+ *
+ * A service's own options are in the options.ts of its folder.
  *
  * Rules that need more than one value are in semantics.ts. `config.schema.json` is written from
  * here, and editors show the descriptions.
@@ -442,133 +435,6 @@ const lab = z
   })
   .describe("The lab on this machine; only for backend lab.");
 
-const corosync = z
-  .strictObject({
-    token: integer(500, 30000, 3000).describe(
-      "Corosync declares a host lost after about 2.2 times these milliseconds. " +
-        "Default 3000 (Red Hat's): a switch that fails over is silent for 1 to 2 s.",
-    ),
-  })
-  .describe("Cluster membership: how soon a lost host is noticed.");
-
-const pacemaker = z
-  .strictObject({
-    stonithAction: z
-      .enum(["reboot", "off"])
-      .describe(
-        "What fencing does to a lost controller. After `off`, you start it yourself. Default reboot.",
-      )
-      .default("reboot"),
-    monitorSeconds: integer(1, 60, 5).describe(
-      "Seconds between two checks of HAProxy and of the virtual IPs. Default 5.",
-    ),
-    dcDeadtimeSeconds: integer(1, 600, 120).describe(
-      "Seconds that a starting host waits for others before it acts for the cluster, and fences those that are missing. Default 120: servers take different times to boot.",
-    ),
-  })
-  .describe("The cluster's resource manager.");
-
-const haproxy = z
-  .strictObject({
-    interMs: integer(100, 60000, 500).describe(
-      "Milliseconds between two health checks of the database. Default 500. Other services are checked every 2 s.",
-    ),
-    fall: integer(1, 10, 2).describe(
-      "Failed checks in a row after which HAProxy stops using a backend. Default 2.",
-    ),
-    rise: integer(1, 10, 2).describe(
-      "Good checks in a row after which HAProxy uses it again. Default 2.",
-    ),
-    serverTimeout: haproxyDuration
-      .describe(
-        "HAProxy closes a connection that is idle this long. Default 5m: attaching a volume can take minutes.",
-      )
-      .default("5m"),
-    maxconn: integer(100, 1000000, 10000).describe(
-      "Connections at once, on each controller. Default 10000. Each public port can use a twentieth of them.",
-    ),
-  })
-  .describe("The load balancer in front of every service.");
-
-const galera = z
-  .strictObject({
-    bufferPoolMiB: integer(64, 1048576, 256).describe(
-      "MiB of memory for InnoDB's pages, on each controller. Default 256, enough for a control plane that fits a lab.",
-    ),
-    maxConnections: integer(50, 100000, 1500).describe(
-      "Connections at once, of all controllers together. Default 1500.",
-    ),
-    gcacheMiB: integer(32, 1048576, 1024).describe(
-      "MiB of recent writes kept on disk; a member that missed no more than this rejoins without a full copy. Default 1024 (Galera's own: 128).",
-    ),
-    applierThreads: integer(1, 64, 8).describe(
-      "Threads that apply the other members' writes (wsrep_slave_threads). Default 8.",
-    ),
-    joinTimeoutSeconds: integer(120, 86400, 900).describe(
-      "Seconds that a member may take to join and copy the database. Default 900. 1 GbE copies 30 GB in 300 s.",
-    ),
-  })
-  .describe("The database cluster.");
-
-const database = z
-  .strictObject({
-    poolSize: integer(1, 100, 5).describe(
-      "Connections that a service process keeps open. Default 5.",
-    ),
-    poolOverflow: integer(0, 200, 50).describe(
-      "Connections that it may open on top of these. Default 50 (oslo.db's own).",
-    ),
-  })
-  .describe("How OpenStack services use the database.");
-
-const rabbitmq = z
-  .strictObject({
-    memoryHighWatermarkMiB: integer(128, 1048576, 1024).describe(
-      "MiB of memory at which a broker stops taking messages. Default 1024.",
-    ),
-    netTickSeconds: integer(5, 300, 15).describe(
-      "Seconds of silence after which a broker counts another as gone. Default 15 (RabbitMQ's own: 60).",
-    ),
-    schedulers: integer(1, 64)
-      .describe(
-        "Erlang scheduler threads of a broker. Default: one for each CPU; fewer where hosts share CPUs.",
-      )
-      .optional(),
-  })
-  .describe("The message bus.");
-
-const memcached = z
-  .strictObject({
-    memoryMiB: integer(16, 65536, 64).describe(
-      "MiB for cached items, on each controller. Default 64.",
-    ),
-    maxConnections: integer(64, 65536, 4096).describe("Connections at once. Default 4096."),
-  })
-  .describe("The cache.");
-
-const keystone = z
-  .strictObject({
-    processes: integer(1, 64, 2).describe(
-      "Worker processes on each controller, 114 MB each. Default 2.",
-    ),
-    threads: integer(1, 64, 4).describe("Threads of each process. Default 4."),
-    passwordHashRounds: integer(4, 16, 12).describe(
-      "Bcrypt cost of password hashes. Default 12 (Keystone's own): 0.25 s of CPU each login.",
-    ),
-    fernet: z
-      .strictObject({
-        version: integer(1, 1000000, 1).describe(
-          "Number of the current rotation of the token keys. Add 1 to rotate, never more. Default 1.",
-        ),
-        maxActiveKeys: integer(3, 100, 3).describe(
-          "Keys kept. Tokens of maxActiveKeys - 2 earlier rotations stay valid. Default 3.",
-        ),
-      })
-      .describe("The token keys.")
-      .prefault({}),
-  })
-  .describe("The identity service.");
-
 const workers = z
   .strictObject({
     apiProcesses: integer(1, 64, 2).describe(
@@ -582,102 +448,6 @@ const workers = z
     ),
   })
   .describe("How many processes serve the OpenStack services.");
-
-/** The next one that is not less. */
-function powerOfTwo(count: number): number {
-  return 2 ** Math.ceil(Math.log2(count));
-}
-
-const ceph = z
-  .strictObject({
-    replicas: integer(2, 5, 3).describe("Copies of each object, each on another host. Default 3."),
-    minReplicas: integer(1, 4, 2).describe(
-      "Copies that Ceph needs to accept a write (min_size). Default 2: one host can fail.",
-    ),
-    placementGroups: integer(1, 4096)
-      .describe(
-        "Fewest placement groups of each of the three pools, a power of two. Ceph adds more as the pools fill. Default 16.",
-      )
-      .refine((count) => count === powerOfTwo(count), {
-        error: ({ input }) =>
-          `${String(input)} is not a power of two; use ${powerOfTwo(Number(input))}`,
-      })
-      .default(16),
-    osdFileGiB: integer(4, 65536, 20).describe(
-      "GiB of the file that an OSD uses instead of a disk. The file is sparse. Default 20.",
-    ),
-    osdMemoryMiB: integer(896, 262144, 2048).describe(
-      "Memory target of an OSD in MiB (osd_memory_target). Default 2048 (Ceph's own: 4096; its least: 896).",
-    ),
-    heartbeatSeconds: integer(1, 30)
-      .describe(
-        "Seconds between two heartbeats of an OSD. Default: 6 (Ceph's own), or a third of heartbeatGraceSeconds if that is less.",
-      )
-      .optional(),
-    monitorLeaseSeconds: integer(1, 30, 5).describe(
-      "Lease of the monitors in seconds (mon_lease). A lost one is noticed after twice that. Default 5 (Ceph's own).",
-    ),
-    heartbeatGraceSeconds: integer(3, 120, 20).describe(
-      "Seconds of silence until Ceph marks an OSD down and uses the other copies. Default 20 (Ceph's own): a busy disk can be silent for 10 s.",
-    ),
-    monitorFreePercent: integer(1, 90, 30).describe(
-      "Percent of free space on a monitor's root disk below which Ceph warns. Default 30 (Ceph's own).",
-    ),
-    adjustHeartbeatGrace: flag(true).describe(
-      "Whether an OSD that was slow before gets more time than heartbeatGraceSeconds. Default true (Ceph's own).",
-    ),
-  })
-  .describe("Ceph, which stores images, volumes and the disks of servers (VMs).");
-
-const nova = z
-  .strictObject({
-    virtType: z
-      .enum(["kvm", "qemu"])
-      .describe(
-        "How servers run: kvm in hardware, qemu in software. Default: kvm, or qemu on a hypervisor without KVM.",
-      )
-      .optional(),
-    cpuAllocationRatio: z
-      .number()
-      .min(1)
-      .max(64)
-      .describe("Virtual processors for each physical one. Default 4 (Nova's own).")
-      .default(4),
-    reservedHostMemoryMiB: integer(0, 1048576)
-      .describe(
-        "MiB of a compute host's memory that Nova gives to no server: 4096 for the host and 512 for each server. Default 4096, or a quarter of a virtual machine's memory if that is less.",
-      )
-      .optional(),
-  })
-  .describe("Compute.");
-
-const neutron = z
-  .strictObject({
-    datapath: z
-      .enum(["kernel", "userspace"])
-      .describe("`userspace` if the kernel has no openvswitch module. Default kernel.")
-      .default("kernel"),
-    nameservers: z
-      .array(address)
-      .meta({
-        description:
-          "Name servers that servers (VMs) get by DHCP, reachable from the external network. Default none: servers get those of the controllers, which they often can't reach.",
-        examples: [["203.0.113.2"]],
-      })
-      .default([]),
-    ovnElectionMs: integer(1000, 60000, 10000).describe(
-      "Milliseconds without their leader until OVN's databases elect another. Neutron and ovn-controller wait four times as long for a silent database, and at least 10 s. Default 10000 (OVN's own: 1000): a big database is busy for seconds.",
-    ),
-  })
-  .describe("Networking of servers (VMs).");
-
-const horizon = z
-  .strictObject({
-    processes: integer(1, 64, 1).describe("Processes on each controller, 150 MB each. Default 1."),
-    threads: integer(1, 64, 4).describe("Threads of each process. Default 4."),
-    sessionMinutes: integer(5, 10080, 60).describe("Minutes until a login ends. Default 60."),
-  })
-  .describe("The dashboard.");
 
 const flavor = z.strictObject({
   name: label("flavor name")
@@ -796,23 +566,12 @@ export const configSchema = z.strictObject({
   lab: lab.prefault({}),
   inventory: inventory.prefault({}),
   libvirt: libvirt.prefault({}),
-  corosync: corosync.prefault({}),
-  pacemaker: pacemaker.prefault({}),
-  haproxy: haproxy.prefault({}),
-  galera: galera.prefault({}),
-  database: database.prefault({}),
-  rabbitmq: rabbitmq.prefault({}),
-  memcached: memcached.prefault({}),
-  keystone: keystone.prefault({}),
+  ...serviceBlocks,
   workers: workers.prefault({}),
-  ceph: ceph.prefault({}),
-  nova: nova.prefault({}),
-  neutron: neutron.prefault({}),
-  horizon: horizon.prefault({}),
   services: z
     .array(z.enum(optionalServices))
     .describe(
-      "Optional services: barbican (keys, encrypted volumes), heat (stacks from templates).",
+      `Optional services: ${optionalServices.map((name) => `${name} (${SERVICE_OPTIONS[name].optional})`).join(", ")}.`,
     )
     .default([]),
   config: z

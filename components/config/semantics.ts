@@ -1,7 +1,7 @@
 import { checkAddresses, checkNetworks } from "./addresses";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
-import { checkInventory, hasCompute } from "./inventory";
+import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
 import { minimumSeedLength } from "./schema";
@@ -9,6 +9,7 @@ import { checkTls } from "./tls";
 import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
+import { checkConnections } from "./connections";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -228,49 +229,6 @@ function checkStore({ settings: { ceph }, hosts, allHosts }: Candidate, report: 
       "ceph.heartbeatGraceSeconds",
       `${ceph.heartbeatGraceSeconds} is less than three times heartbeatSeconds ${ceph.heartbeatSeconds}, so one lost packet could mark an OSD down`,
       `use ${3 * ceph.heartbeatSeconds} or more`,
-    );
-  }
-}
-
-/** Connections kept for replication, the health check and a person in trouble. */
-const SPARE_CONNECTIONS = 20;
-/** The former default of `database.poolOverflow`. Stacks were sized for it, so a shortage beyond it is only a warning. */
-const USUAL_OVERFLOW = 10;
-
-/** Processes on each controller that keep a pool of connections, besides those of APIs and of optional services. */
-const DAEMONS = 9;
-/** Pools of each process of an API: Glance, Placement, Neutron, Cinder; Nova's two APIs use its own database and two cells. */
-const API_POOLS = 4 + 2 * 3;
-
-/** All services write through one member of the database: it has to take all their connections. */
-function checkConnections(
-  { settings, hosts, allHosts }: Candidate,
-  report: Report,
-  warn: Report,
-): void {
-  const { database, galera, horizon, keystone, services, workers } = settings;
-  if (!database || !galera || !horizon || !keystone || !services || !workers || !allHosts) {
-    return;
-  }
-  const controllers = hosts.filter(({ roles }) => roles.includes("controller")).length;
-  const whole = hasCompute(hosts);
-  const connections = (pool: number): number =>
-    keystone.processes * Math.min(keystone.threads, pool) +
-    // Daemons work on few things at once: what they keep open is the pool without its overflow.
-    (whole
-      ? (API_POOLS + services.length) * workers.apiProcesses * Math.min(workers.apiThreads, pool) +
-        (DAEMONS + services.length) * workers.rpc * database.poolSize +
-        // Django opens one for each request and closes it after.
-        horizon.processes * horizon.threads
-      : 0);
-  const each = connections(database.poolSize + database.poolOverflow);
-  const usual = connections(database.poolSize + Math.min(database.poolOverflow, USUAL_OVERFLOW));
-  const needed = controllers * each + SPARE_CONNECTIONS;
-  if (needed > galera.maxConnections) {
-    (controllers * usual + SPARE_CONNECTIONS > galera.maxConnections ? report : warn)(
-      "galera.maxConnections",
-      `${galera.maxConnections} is too few for ${controllers} controllers whose services keep up to ${each} connections each`,
-      `use ${needed} or more`,
     );
   }
 }

@@ -3,6 +3,7 @@ import type { Cloud, Role } from "../config";
 import type { Check, FileSpec, Stage, StepContent } from "./document";
 import type { Host } from "../hosts/host";
 import type { IniSections } from "./render";
+import type { Tempest } from "./tempest";
 
 /** How HAProxy offers a service behind the virtual IPs. */
 export interface Frontend {
@@ -159,6 +160,13 @@ export interface Service {
   readonly whenItDies: string;
   /** What its check looks at. */
   readonly health: string;
+  /**
+   * MiB that it needs on a host at rest, with a margin for peaks. The sum for each role was measured in a lab. The shares, and the
+   * figures of optional services, are estimates.
+   */
+  readonly memoryMiB: number;
+  /** What `./cloud verify` has to know of it. */
+  readonly tempest?: Tempest | undefined;
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

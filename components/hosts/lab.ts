@@ -5,7 +5,7 @@ import { optionalServices } from "../config/secret-names";
 import type { Secrets } from "../secrets";
 import { RUNNER } from "../core/document";
 import { installContent } from "../core/service";
-import { hasCompute, servicesIn, servicesOf } from "../services";
+import { servicesIn, servicesOf } from "../services";
 import { sortedJson, stepDocument } from "../core/step";
 import { bmcFencing } from "./fencing";
 import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
@@ -124,7 +124,7 @@ function networks(cloud: Cloud): object {
 
 /** MiB of all hosts. */
 function memoryMiB(cloud: Cloud): number {
-  return cloud.hosts.reduce((sum, host) => sum + leastMemoryMiB(host, hasCompute(cloud)), 0);
+  return cloud.hosts.reduce((sum, host) => sum + leastMemoryMiB(cloud, host), 0);
 }
 
 function machineSpec(cloud: Cloud): object {

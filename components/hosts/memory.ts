@@ -1,22 +1,10 @@
-import type { HostConfig } from "../config";
+import type { Cloud, HostConfig } from "../config";
+import { servicesOf } from "../services";
 
-/** MiB that a host was measured to use at rest, with a margin for peaks: by itself, and for each role. */
-const MEMORY_MIB = {
-  host: 300,
-  identity: 1100,
-  controller: 2600,
-  compute: 900,
-  network: 100,
-  storage: 700,
-};
-
-/**
- * The least MiB of memory that a host works with.
- *
- * @param whole Whether the cloud runs guests, whose services the controllers carry.
- */
-export function leastMemoryMiB({ roles }: Pick<HostConfig, "roles">, whole: boolean): number {
-  return roles
-    .map((role) => MEMORY_MIB[role === "controller" && !whole ? "identity" : role])
-    .reduce((sum, each) => sum + each, MEMORY_MIB.host);
+/** The least MiB of memory that a host works with. A drained one needs as much when it is back. */
+export function leastMemoryMiB(
+  cloud: Pick<Cloud, "hosts" | "services">,
+  { roles }: Pick<HostConfig, "roles">,
+): number {
+  return servicesOf(cloud, { roles }).reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
 }

@@ -12,6 +12,7 @@ import {
   tcp,
 } from "../core/service";
 import { daemonUnit, dropIn, PERSISTENT, uwsgiDropIn, type Uwsgi, uwsgiIni } from "./oslo";
+import { hostUrl } from "../core/url";
 
 /** OpenStack's release. Another one changes the schemas of its databases; a security update of a package doesn't. */
 export const RELEASE = "2025.1";
@@ -33,6 +34,8 @@ interface ApiServiceArgs {
   readonly why: string;
   readonly whenItDies: string;
   readonly health: string;
+  readonly memoryMiB: number;
+  readonly tempest?: Service["tempest"];
   readonly packages: readonly string[];
   readonly disabled?: readonly string[];
   readonly needs?: Service["needs"];
@@ -122,7 +125,7 @@ export function apiService(args: ApiServiceArgs): Service {
     ]),
   });
   const urlsAt = (address: string): string[] =>
-    apis.map(({ port, check: path = HEALTHCHECK }) => `http://${address}:${port}${path}`);
+    apis.map(({ port, check: path = HEALTHCHECK }) => hostUrl(address, port, path));
   const check: Check = (cloud, host) => ({
     params: {
       units,
@@ -142,6 +145,8 @@ export function apiService(args: ApiServiceArgs): Service {
     why: args.why,
     whenItDies: args.whenItDies,
     health: args.health,
+    memoryMiB: args.memoryMiB,
+    tempest: args.tempest,
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
     disabled: args.disabled ?? [],

@@ -4,17 +4,13 @@ import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
 import { type IniSections, lines, MANAGED, secret } from "../core/render";
 import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
+import { hostUrl, url, vipUrl } from "../core/url";
 
 /** What OpenStack's services have in common: sections of their files, and the units that run them. Pure. */
 
 type Section = IniSections[string];
 
 export const KEYSTONE_PORT = 5000;
-
-/** A port behind a VIP, as it is asked for. */
-export function vipUrl({ tls, vips }: Cloud, vip: "internal" | "public", port: number): string {
-  return tls && vip === "public" ? `https://${tls.name}:${port}` : `http://${vips[vip]}:${port}`;
-}
 
 /** All names and addresses by which clients reach the APIs. */
 export function apiHosts({ tls, vips }: Cloud): string[] {
@@ -23,7 +19,7 @@ export function apiHosts({ tls, vips }: Cloud): string[] {
 
 /** The Identity API behind a VIP. */
 export function keystoneUrl(cloud: Cloud, vip: "internal" | "public"): string {
-  return `${vipUrl(cloud, vip, KEYSTONE_PORT)}/v3`;
+  return vipUrl(cloud, vip, KEYSTONE_PORT, "/v3");
 }
 
 /** Seconds. A connection whose server died while it was opened would hang for ever. */
@@ -34,7 +30,11 @@ export function databaseTimeout({ former }: Cloud): number {
 /** A database behind the internal VIP, whose account has the service's name. */
 function databaseUrl(cloud: Cloud, account: string, name = account): string {
   const timeout = databaseTimeout(cloud);
-  return `mysql+pymysql://${account}:${secret(`${account}-db`)}@${cloud.vips.internal}/${name}?charset=utf8mb4&read_timeout=${timeout}&write_timeout=${timeout}`;
+  return url(
+    "mysql+pymysql",
+    `${account}:${secret(`${account}-db`)}@${cloud.vips.internal}`,
+    `/${name}?charset=utf8mb4&read_timeout=${timeout}&write_timeout=${timeout}`,
+  );
 }
 
 export function databaseSection(cloud: Cloud, account: string, name = account): Section {
@@ -119,7 +119,7 @@ export function transportUrl(cloud: Cloud): string {
   const brokers = hostsWith(cloud, "controller").map(
     (host) => `openstack:${secret("rabbitmq-openstack")}@${host.addresses.management}:5672`,
   );
-  return `rabbit://${brokers.join(",")}/`;
+  return url("rabbit", brokers.join(","), "/");
 }
 
 /** Quorum queues for everything, and streams for what goes to all. */
@@ -233,7 +233,7 @@ export function dropIn(name: string, command: string, ...options: readonly strin
  * there.
  */
 export function apisOnly(cloud: Cloud): Readonly<Record<string, string>> {
-  const proxy = "http://127.0.0.1:9";
+  const proxy = hostUrl("127.0.0.1", 9);
   return { http_proxy: proxy, https_proxy: proxy, no_proxy: apiHosts(cloud).join(",") };
 }
 

@@ -4,8 +4,9 @@ import type { Cloud } from "../config";
 import type { Context } from "../core/deploy";
 import { type Frontend, isApi } from "../core/service";
 import { type ServiceName, servicesIn } from "../services";
-import { keystoneUrl, vipUrl } from "./oslo";
+import { keystoneUrl } from "./oslo";
 import { removedServices } from "../core/removal";
+import { vipUrl } from "../core/url";
 
 /** What an account of the cloud's own services may do: anything, and act for a user whose token has run out. */
 const SERVICE_ROLES = ["admin", "service"] as const;

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import puppeteer, { type Browser, type CookieData, type Page } from "puppeteer-core";
 import { program } from "../../tools/program";
 import { stackCloud } from "../../cli/project/stack";
-import { dashboardUrl } from "../../cli/operations/tempest-conf";
+import { dashboardUrl } from "../../components/core/url";
 import { cloudFolder } from "../../components/core/paths";
 import { stackOutputs } from "../../cli/project/state";
 

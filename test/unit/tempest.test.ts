@@ -81,9 +81,6 @@ cinder = true
 ${optionalServices.map((name) => `${name} = false`).join("\n")}
 horizon = true
 
-[dashboard]
-dashboard_url = http://10.77.3.10/horizon/
-
 [compute]
 image_ref = image
 flavor_ref = nano
@@ -99,6 +96,9 @@ public_network_id = net
 
 [network-feature-enabled]
 api_extensions = router,quotas
+
+[dashboard]
+dashboard_url = http://10.77.3.10/horizon/
 `,
   );
 });

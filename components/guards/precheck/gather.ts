@@ -22,6 +22,7 @@ import {
   parseRefusal,
   type Unreached,
 } from "./facts";
+import { redfishUrl } from "../../core/url";
 
 /** Asks all hosts and BMCs at once, and changes nothing on them. */
 
@@ -174,7 +175,7 @@ function redfishCommand({ address, port, user }: Bmc): string {
     `read -r password`,
     // In a file of curl's, both are special.
     `password=$(printf %s "$password" | sed 's/["\\\\]/\\\\&/g')`,
-    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user)} "$password" | curl -fsSk -m 20 -K - "https://${address}:${port}$1" 2>&1; }`,
+    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user)} "$password" | curl -fsSk -m 20 -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
     `systems=$(ask /redfish/v1/Systems) || { echo "$systems"; exit 0; }`,
     `ask "$(printf %s "$systems" | grep -o '/redfish/v1/Systems/[^"]*' | tail -n 1)"; exit 0`,
   ].join("\n");

@@ -209,7 +209,7 @@ function judgeSystem(cloud: Cloud, { host, facts, at }: Known): void {
       `use a host with ${ARCHITECTURES.join(" or ")}`,
     );
   }
-  const least = leastMemoryMiB(host, hasCompute(cloud));
+  const least = leastMemoryMiB(cloud, host);
   if (facts.memoryMiB < least) {
     at("memory", ".roles")(
       `it has ${facts.memoryMiB} MiB, but needs ${least} for ${host.roles.join(", ")}`,

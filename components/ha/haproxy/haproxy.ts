@@ -3,6 +3,7 @@ import type { Cloud, HostConfig } from "../../config";
 import type { Check } from "../../core/document";
 import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
 import type { Frontend, Service, ServiceFiles, Target } from "../../core/service";
+import { hostUrl, vipUrl } from "../../core/url";
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const CERTIFICATE = "/etc/haproxy/certs/public.pem";
@@ -11,7 +12,7 @@ const CERTIFICATE = "/etc/haproxy/certs/public.pem";
 export const CHECK_AGENT = "haproxy-check";
 
 /** Where it says that it lives, whatever becomes of the servers behind it. */
-const ALIVE = "127.0.0.1:8404";
+const ALIVE = ["127.0.0.1", 8404] as const;
 
 /** It answers on its socket and serves what its configuration says. */
 const check: Check = () => ({ verify: "haproxy/verify.sh" });
@@ -26,10 +27,11 @@ export const haproxy: Service = {
   why: "a VIP can move to any controller",
   whenItDies: "systemd restarts it at once. If it doesn't start, Pacemaker moves the VIPs away",
   health: "the unit is active and answers on its socket",
+  memoryMiB: 50,
   packages: ["haproxy"],
   disabled: ["haproxy.service"],
   ports: [],
-  watched: { "haproxy.service": { seconds: 1.5, url: `http://${ALIVE}/` } },
+  watched: { "haproxy.service": { seconds: 1.5, url: hostUrl(...ALIVE, "/") } },
   impacts: [
     {
       files: [CERTIFICATE, "/etc/haproxy/haproxy.cfg"],
@@ -132,7 +134,7 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
       `timeout server ${haproxy.serverTimeout}`,
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
-    section("frontend alive", [`bind ${ALIVE}`, "mode http", "no log", "monitor-uri /"]),
+    section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
     ...sections,
   ].join("\n\n")}\n`;
 }
@@ -247,11 +249,13 @@ function binds(
 }
 
 /** Tell the servers whether the client used TLS, for the links in their answers. Clients cannot set this header. */
-function tellOfTls({ tls }: Cloud, { tlsPort }: Frontend): string[] {
+function tellOfTls(cloud: Cloud, { tlsPort }: Frontend): string[] {
   return [
     ...(tlsPort === undefined
       ? []
-      : [`http-request redirect location https://${tls!.name}%[path] code 301 unless { ssl_fc }`]),
+      : [
+          `http-request redirect location ${vipUrl(cloud, "public")}%[path] code 301 unless { ssl_fc }`,
+        ]),
     "http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]",
   ];
 }

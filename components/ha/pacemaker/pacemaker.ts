@@ -5,6 +5,7 @@ import type { Fencing } from "../../hosts/fencing";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
+import { url } from "../../core/url";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -28,6 +29,7 @@ export const pacemaker: Service = {
     "systemd restarts Pacemaker. If Corosync or the host dies, the other controllers fence the host and take over",
   health:
     "the host is in a cluster with quorum, nothing has failed there, the external network answers, and each controller can be fenced",
+  memoryMiB: 150,
   packages: [
     "corosync",
     "fence-agents-ipmilan",
@@ -331,7 +333,7 @@ ${primitive(
     log: "/var/log/mysql/error.log",
     pid: "/run/mysqld/mysqld.pid",
     socket: "/run/mysqld/mysqld.sock",
-    wsrep_cluster_address: `gcomm://${address}`,
+    wsrep_cluster_address: url("gcomm", address),
   },
   [
     { name: "monitor", interval: "30s", timeout: "30s", role: "Promoted" },

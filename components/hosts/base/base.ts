@@ -18,6 +18,7 @@ export const base: Service = {
   why: "names, kernel settings and tools that every host needs",
   whenItDies: "nothing runs that could die",
   health: "no failed unit, and a firewall, free disk space and a clock that is set",
+  memoryMiB: 280,
   packages: ["ca-certificates", "curl", "jq", "nftables", "procps", "python3", "rsync", "socat"],
   ports: [tcp(22, "SSH, from the deployer")],
   impacts: [],

@@ -1,7 +1,8 @@
 import { sortedJson, scriptFile } from "../../core/document";
 import { programUnit } from "../../core/render";
 import { type Service, type Target, type Watched } from "../../core/service";
-import { hostsRunning, servicesOf } from "../../services";
+import { hostsRunning, runsOn } from "../../core/runs-on";
+import { hostUrl } from "../../core/url";
 
 const PROGRAM = "/usr/local/lib/openstack-ha/watchdog.py";
 const DAEMONS = "/etc/openstack-ha/watchdog.json";
@@ -27,6 +28,7 @@ export const watchdog: Service = {
   why: "systemd and Pacemaker restart a daemon that has ended, but not one that hangs",
   whenItDies: "systemd restarts it",
   health: "its unit runs",
+  memoryMiB: 20,
   packages: ["python3"],
   ports: [],
   impacts: [
@@ -68,14 +70,15 @@ export const watchdog: Service = {
 };
 
 /** The daemons of a host. */
-function watched({ cloud, host }: Target): Record<string, Watched> {
+function watched({ cloud, host, services }: Target): Record<string, Watched> {
+  const own = services.filter((service) => runsOn(host, service));
   return Object.fromEntries(
-    servicesOf(cloud, host).flatMap((service) => {
+    own.flatMap((service) => {
       const peers = hostsRunning(cloud, service);
       const others = peers.filter(({ name }) => name !== host.name);
       const behind = (service.frontends ?? []).flatMap(({ unit, port, check, costlyCheck }) => {
         const url = (each: (typeof peers)[number]): string =>
-          `http://${each.addresses.management}:${port}${costlyCheck ? "/" : check}`;
+          hostUrl(each.addresses.management, port, costlyCheck ? "/" : check);
         const how = {
           seconds: costlyCheck ? COSTLY : SILENT,
           url: url(host),

@@ -2,13 +2,17 @@ import { secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { CINDER_PORT } from "../cinder/cinder";
-import { authtokenSection, databaseSection, keystoneUrl, vipUrl } from "../oslo";
+import { authtokenSection, databaseSection, keystoneUrl } from "../oslo";
+import { vipUrl } from "../../core/url";
+import { tempest } from "./tempest";
 
 const service = apiService({
   name: "barbican",
   why: "stateless: its keys are in the database, encrypted with a key that all controllers have",
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck",
+  memoryMiB: 200,
+  tempest,
   packages: ["barbican-api"],
   apis: [
     {

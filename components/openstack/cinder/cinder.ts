@@ -11,6 +11,8 @@ import {
   serviceUserSection,
   transportUrl,
 } from "../oslo";
+import { url } from "../../core/url";
+import { tempest } from "./tempest";
 
 export const CINDER_PORT = 8776;
 /** The backend, and the volume type that stands for it. */
@@ -23,6 +25,8 @@ const api = apiService({
   why: "volumes are in Ceph, so each controller can work on all of them. Locks in the database prevent conflicts",
   whenItDies: "the other controllers take over",
   health: "/healthcheck, and scheduler and volume service have reported lately",
+  memoryMiB: 280,
+  tempest,
   packages: ["cinder-api", "cinder-scheduler", "cinder-volume", "python3-rbd"],
   disabled: ["iscsid.socket", "open-iscsi.service", "tgt.service"],
   needs: ["ceph-client", "rabbitmq"],
@@ -72,7 +76,7 @@ const api = apiService({
     },
     // Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes.
     coordination: {
-      backend_url: `mysql://cinder:${secret("cinder-db")}@${cloud.vips.internal}/cinder`,
+      backend_url: url("mysql", `cinder:${secret("cinder-db")}@${cloud.vips.internal}`, "/cinder"),
     },
     database: databaseSection(cloud, "cinder"),
     keystone_authtoken: authtokenSection(cloud, "cinder"),

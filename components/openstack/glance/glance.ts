@@ -2,6 +2,7 @@ import type { Service } from "../../core/service";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import { authtokenSection, cacheSection, databaseSection } from "../oslo";
+import { tempest } from "./tempest";
 
 const PORT = 9292;
 
@@ -10,6 +11,8 @@ export const glance: Service = apiService({
   why: "stateless: images are in Ceph, their metadata in the database",
   whenItDies: "HAProxy uses the others. An upload through it fails",
   health: "/healthcheck",
+  memoryMiB: 130,
+  tempest,
   packages: ["glance-api", "python3-rbd"],
   needs: ["ceph-client"],
   apis: [

@@ -10,6 +10,7 @@ import {
   rabbitSection,
   transportUrl,
 } from "../oslo";
+import { tempest } from "./tempest";
 
 const PORT = 8004;
 
@@ -19,6 +20,8 @@ const service = apiService({
   whenItDies: "the other controllers take over. A stack can stay IN_PROGRESS",
   health: "/healthcheck",
   // Not heat-api-cfn: Debian's Keystone refuses the signatures of its URLs since OSSA-2025-002.
+  memoryMiB: 400,
+  tempest,
   packages: ["heat-api", "heat-engine"],
   panels: {
     package: "python3-heat-dashboard",

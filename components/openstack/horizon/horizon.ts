@@ -5,6 +5,8 @@ import { lines, secret } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { schemaStage } from "../api";
 import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
+import { hostUrl } from "../../core/url";
+import { tempest } from "./tempest";
 
 const PORT = 80;
 const PANELS = "/usr/lib/python3/dist-packages/openstack_dashboard/local/enabled";
@@ -14,7 +16,7 @@ const check: Check = (cloud, host) => ({
   params: {
     host: cloud.vips.public,
     units: ["apache2.service"],
-    url: `http://${host.addresses.management}:${PORT}/horizon/auth/login/`,
+    url: hostUrl(host.addresses.management, PORT, "/horizon/auth/login/"),
   },
   verify: "horizon/verify.sh",
 });
@@ -29,6 +31,8 @@ export const horizon: Service = {
   why: "stateless: sessions are in the database, so users stay logged in when a controller dies",
   whenItDies: "HAProxy uses the others",
   health: "its login page",
+  memoryMiB: 120,
+  tempest,
   packages: [
     "libapache2-mod-wsgi-py3",
     "openstack-dashboard",

@@ -27,6 +27,7 @@ export const instanceHa: Service = {
   why: "starts the servers (VMs) of a dead compute host on others. The controller with the internal VIP does it",
   whenItDies: "systemd restarts it, or the next controller with the VIP continues",
   health: "its unit runs",
+  memoryMiB: 50,
   packages: ["fping", "python3-openstacksdk"],
   ports: [],
   impacts: [

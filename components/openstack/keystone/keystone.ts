@@ -13,13 +13,14 @@ import {
   uwsgiDropIn,
   uwsgiIni,
 } from "../oslo";
+import { hostUrl } from "../../core/url";
 
 const CONF = "/etc/keystone";
 const OWNED = { owner: "keystone", group: "keystone" } as const;
 
 /** This host's Keystone issues a token and accepts it. */
 const check: Check = (_cloud, host) => ({
-  params: { url: `http://${host.addresses.management}:${PORT}` },
+  params: { url: hostUrl(host.addresses.management, PORT) },
   secrets: ["keystone-admin"],
   verify: "keystone/verify.sh",
 });
@@ -34,6 +35,7 @@ export const keystone: Service = {
   why: "stateless: its data is in the database, and all controllers have the same Fernet keys",
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
+  memoryMiB: 250,
   packages: [
     ...["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],
     // For all services with a database: the compiled half of SQLAlchemy, which Debian only recommends.
@@ -107,8 +109,8 @@ export const keystone: Service = {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
           files: Object.keys(keystoneFiles(cloud, host)),
-          others: otherControllers(cloud, host).map(
-            (address) => `http://${address}:${PORT}/healthcheck`,
+          others: otherControllers(cloud, host).map((address) =>
+            hostUrl(address, PORT, "/healthcheck"),
           ),
           units: ["keystone.service"],
         }),

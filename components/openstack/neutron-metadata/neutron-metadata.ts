@@ -26,6 +26,7 @@ export const neutronMetadata: Service = {
   why: "answers the servers (VMs) of its host at 169.254.169.254",
   whenItDies: "servers (VMs) that boot on its host get no metadata until systemd has restarted it",
   health: "it runs, and is connected to OVN's database",
+  memoryMiB: 150,
   packages: ["haproxy", "neutron-ovn-metadata-agent"],
   units: [`${UNIT}.service`],
   // It starts HAProxy itself, one for each network.

@@ -11,6 +11,7 @@ import {
 } from "../oslo";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 import { PHYSICAL_NETWORK } from "../ovn-chassis/ovn-chassis";
+import { tempest } from "./tempest";
 
 export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
@@ -21,6 +22,8 @@ export const neutron: Service = apiService({
   why: "stateless: its data is in the database and in OVN's",
   whenItDies: "the other controllers take over, and complete what it had begun",
   health: "the API answers, and all workers run",
+  memoryMiB: 350,
+  tempest,
   packages: ["neutron-api", "neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   // An earlier version started it.
   disabled: ["neutron-rpc-server.service"],

@@ -7,9 +7,10 @@ import { type Service, type ServiceFiles, type Target, tcp } from "../../core/se
 import { keyringFile, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
-import { dropIn, keystoneUrl, PERSISTENT, vipUrl } from "../oslo";
+import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
+import { url, vipUrl } from "../../core/url";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
@@ -34,9 +35,9 @@ function isDrained({ state }: Pick<HostConfig, "state">): boolean {
 /** libvirt answers, and Nova can put guests here; or, of a drained host, it has none and gets none. */
 const check: Check = (cloud, host) => ({
   params: {
-    compute: `http://${cloud.vips.internal}:${NOVA_PORT}/v2.1`,
+    compute: vipUrl(cloud, "internal", NOVA_PORT, "/v2.1"),
     identity: keystoneUrl(cloud, "internal"),
-    placement: `http://${cloud.vips.internal}:${PLACEMENT_PORT}`,
+    placement: vipUrl(cloud, "internal", PLACEMENT_PORT),
     state: host.state,
     units: isDrained(host) ? DRAINED_UNITS : COMPUTE_UNITS,
   },
@@ -80,6 +81,7 @@ export const novaCompute: Service = {
   why: "runs the servers (VMs) of its host. Their disks are in Ceph, so they can move",
   whenItDies: "its servers (VMs) keep running. If the host dies, they start on another",
   health: "libvirt answers, and Nova counts the service as up",
+  memoryMiB: 650,
   packages: ["nova-compute", "nova-compute-kvm"],
   units: UNITS,
   disabled: ["iscsid.socket", "open-iscsi.service", "virtlockd-admin.socket", "virtlockd.socket"],
@@ -113,7 +115,7 @@ export const novaCompute: Service = {
   ],
   watched: {
     "libvirtd.service": {
-      command: ["virsh", "--readonly", "--connect", "qemu:///system", "list"],
+      command: ["virsh", "--readonly", "--connect", url("qemu", "", "/system"), "list"],
       // The servers' QEMU can be in the same unit.
       pid_file: "/run/libvirtd.pid",
       seconds: 30,
@@ -277,7 +279,7 @@ function novaComputeConf(cloud: Cloud, host: Pick<Host, "addresses">): IniSectio
       images_rbd_pool: "vms",
       images_type: "rbd",
       live_migration_inbound_addr: management,
-      live_migration_uri: `qemu+ssh://nova@%s/system?keyfile=${MIGRATION_KEY}`,
+      live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
       rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
       rbd_user: "cinder",
       virt_type: cloud.nova.virtType,

@@ -16,6 +16,8 @@ import {
   transportUrl,
 } from "../oslo";
 import { ovnDatabase } from "../ovn/ovn";
+import { hostUrl, vipUrl } from "../../core/url";
+import { tempest } from "./tempest";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
@@ -27,6 +29,8 @@ export const nova: Service = apiService({
   why: "the APIs are stateless. Conductors and schedulers share their queues",
   whenItDies: "the other controllers take over. Users have to open consoles again",
   health: "the API answers, and conductor and scheduler have reported lately",
+  memoryMiB: 450,
+  tempest,
   packages: ["nova-api", "nova-conductor", "nova-consoleproxy", "nova-scheduler"],
   disabled: ["nova-serialproxy.service", "nova-spicehtml5proxy.service"],
   needs: ["rabbitmq", "placement"],
@@ -82,10 +86,10 @@ export const nova: Service = apiService({
   start: (cloud, host) => ({
     params: {
       // This host's own: HAProxy may not have found it yet.
-      compute: `http://${host.addresses.management}:${NOVA_PORT}/v2.1`,
+      compute: hostUrl(host.addresses.management, NOVA_PORT, "/v2.1"),
       computes: hostsWith(cloud, "compute").map(({ name }) => name),
       identity: keystoneUrl(cloud, "internal"),
-      network: `http://${cloud.vips.internal}:${NEUTRON_PORT}`,
+      network: vipUrl(cloud, "internal", NEUTRON_PORT),
       southbound: ovnDatabase(cloud, "sb"),
     },
     secrets: ["nova"],

@@ -38,6 +38,7 @@ export const ovnChassis: Service = {
   whenItDies:
     "systemd restarts it. If a gateway's host dies, the next gateway of each router takes over",
   health: "Open vSwitch runs, OVN's controller is connected, and all bridges and ports are up",
+  memoryMiB: 100,
   packages: ["openvswitch-switch", "ovn-host"],
   units: [
     "openvswitch-switch.service",

@@ -27,6 +27,7 @@ export const ovn: Service = {
   whenItDies:
     "the databases elect a leader, and another northd takes over. Changes to networks wait until its clients have moved. Traffic of servers (VMs) continues",
   health: "both databases have a leader, the host is a member, and northd works or waits",
+  memoryMiB: 40,
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
   ports: [

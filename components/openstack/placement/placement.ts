@@ -1,6 +1,7 @@
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { authtokenSection, databaseSection } from "../oslo";
+import { tempest } from "./tempest";
 
 export const PLACEMENT_PORT = 8778;
 
@@ -9,6 +10,8 @@ export const placement: Service = apiService({
   why: "stateless: its data is in the database",
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "the API answers",
+  memoryMiB: 80,
+  tempest,
   packages: ["placement-api"],
   apis: [
     {

@@ -38,6 +38,7 @@ export const cephClient: Service = {
   why: "where the Ceph cluster is, and the keys of its users",
   whenItDies: "nothing runs that could die",
   health: "Ceph's monitors accept the host's key",
+  memoryMiB: 0,
   packages: ["ceph-common"],
   ports: [],
   impacts: [],

@@ -30,6 +30,7 @@ export const ceph: Service = {
     "volumes wait until the monitors mark it down (ceph.heartbeatGraceSeconds). Then the other copies take over",
   health:
     "a majority of the monitors, every OSD of the host up, no placement group without its copies",
+  memoryMiB: 700,
   packages: ["ceph-mgr", "ceph-mon", "ceph-osd"],
   units: [
     "ceph-crash.service",

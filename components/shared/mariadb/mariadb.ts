@@ -3,6 +3,7 @@ import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { type IniSections, programUnit, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import { hostUrl, url } from "../../core/url";
 
 const CHECK_PORT = 9200;
 
@@ -13,7 +14,7 @@ const check: Check = (_cloud, host) => ({
 });
 
 function checkUrl({ addresses }: Pick<Host, "addresses">): string {
-  return `http://${addresses.management}:${CHECK_PORT}/`;
+  return hostUrl(addresses.management, CHECK_PORT, "/");
 }
 
 /** MariaDB with Galera on every controller. Pacemaker's agent bootstraps, joins and recovers it. */
@@ -26,6 +27,7 @@ export const mariadb: Service = {
   why: "Galera copies every write to all nodes. HAProxy sends all writes to one, which avoids conflicts",
   whenItDies: "HAProxy uses the next node. Pacemaker restarts the dead one",
   health: "wsrep_ready, and wsrep_local_state synced or donor, over HTTP on port 9200",
+  memoryMiB: 400,
   packages: [
     "galera-4",
     "mariadb-backup",
@@ -129,7 +131,7 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
   const provider = {
     ...membershipTimes(cloud),
     "gcache.size": `${galera.gcacheMiB}M`,
-    "gmcast.listen_addr": `tcp://${host.addresses.management}:4567`,
+    "gmcast.listen_addr": url("tcp", `${host.addresses.management}:4567`),
     "ist.recv_addr": `${host.addresses.management}:4568`,
   };
   return {
@@ -149,7 +151,7 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
       max_connections: galera.maxConnections,
       // Without it a client's address is looked up in DNS at each connection.
       skip_name_resolve: "ON",
-      wsrep_cluster_address: `gcomm://${members.join(",")}`,
+      wsrep_cluster_address: url("gcomm", members.join(",")),
       wsrep_cluster_name: cloud.stack,
       wsrep_node_address: host.addresses.management,
       wsrep_node_name: host.name,

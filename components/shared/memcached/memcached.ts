@@ -23,6 +23,7 @@ export const memcached: Service = {
   why: "a cache. APIs keep validated tokens in the one on their host. Other values are spread over all",
   whenItDies: "clients skip it for 3 s at a time, and compute its values again",
   health: "answers `version`",
+  memoryMiB: 50,
   packages: ["memcached"],
   units: ["memcached.service"],
   ports: [tcp(PORT, "memcached")],

@@ -32,6 +32,7 @@ export const rabbitmq: Service = {
   why: "quorum queues elect their own leaders. Clients know every node, so no VIP is needed",
   whenItDies: "queues elect new leaders, and clients use another node. systemd restarts it",
   health: "the node runs with a majority of the members, and no partition or alarm is known",
+  memoryMiB: 200,
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
   ports: [tcp(4369, "Erlang port mapper"), tcp(5672, "AMQP"), tcp(25672, "Erlang distribution")],

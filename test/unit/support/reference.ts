@@ -3,6 +3,7 @@ import type { JsonSchema } from "../../../components/config/schema";
 import type { Rule } from "../../../components/guards/rules";
 import { table } from "../../../tools/architecture";
 import { FORMER } from "../../../components/config/former";
+import { secretCatalogue } from "../../../components/config/secret-names";
 
 /** Reference documents, which docs.test.ts writes and compares. */
 
@@ -25,8 +26,20 @@ export function optionsReference(
       return `## ${name}\n\n${option.description ?? ""}\n\n${optionTable(rows)}`;
     }),
     `## Others\n\n${optionTable(others.map(([name, { description = "" }]) => [`\`${name}\``, description, effects.get(name) ?? ""]))}`,
+    `## Names of secrets\n\nFor \`secretVersions\`, and the passwords also for \`secrets\`.\n\n${secretsTable()}`,
     `## Deprecated options\n\nThese keep their effect, with a warning.\n\n${formerTable()}`,
   ].join("\n\n");
+}
+
+function secretsTable(): string {
+  const rows = Object.entries(secretCatalogue)
+    .filter(([, { of }]) => of === undefined)
+    .map(([name, { fixed, kind, meaning, per }]) => [
+      `\`${name}${per === "host" ? "-HOST" : ""}\``,
+      kind === "password" ? kind : "key",
+      fixed ? `${meaning}. It can't be rotated yet` : meaning,
+    ]);
+  return table(["Name", "Kind", "For"], rows);
 }
 
 function formerTable(): string {

@@ -1,0 +1,35 @@
+import { z } from "zod";
+import { haproxyDuration, integer } from "../../config/primitives";
+import type { ServiceOptions } from "../../config/service-options";
+
+const haproxy = z
+  .strictObject({
+    interMs: integer(100, 60000, 500).describe(
+      "Milliseconds between two health checks of the database. Default 500. Other services are checked every 2 s.",
+    ),
+    fall: integer(1, 10, 2).describe(
+      "Failed checks in a row after which HAProxy stops using a backend. Default 2.",
+    ),
+    rise: integer(1, 10, 2).describe(
+      "Good checks in a row after which HAProxy uses it again. Default 2.",
+    ),
+    serverTimeout: haproxyDuration
+      .describe(
+        "HAProxy closes a connection that is idle this long. Default 5m: attaching a volume can take minutes.",
+      )
+      .default("5m"),
+    maxconn: integer(100, 1000000, 10000).describe(
+      "Connections at once, on each controller. Default 10000. Each public port can use a twentieth of them.",
+    ),
+  })
+  .describe("The load balancer in front of every service.");
+
+export const options = {
+  blocks: { haproxy: haproxy.prefault({}) },
+  secrets: {
+    "tls-public": {
+      kind: "tls",
+      meaning: "key of the public VIP's certificate (tls.certificate)",
+    },
+  },
+} satisfies ServiceOptions;

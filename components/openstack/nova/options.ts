@@ -1,0 +1,32 @@
+import { z } from "zod";
+import { integer } from "../../config/primitives";
+import { account, type ServiceOptions } from "../../config/service-options";
+
+const nova = z
+  .strictObject({
+    virtType: z
+      .enum(["kvm", "qemu"])
+      .describe(
+        "How servers run: kvm in hardware, qemu in software. Default: kvm, or qemu on a hypervisor without KVM.",
+      )
+      .optional(),
+    cpuAllocationRatio: z
+      .number()
+      .min(1)
+      .max(64)
+      .describe("Virtual processors for each physical one. Default 4 (Nova's own).")
+      .default(4),
+    reservedHostMemoryMiB: integer(0, 1048576)
+      .describe(
+        "MiB of a compute host's memory that Nova gives to no server: 4096 for the host and 512 for each server. Default 4096, or a quarter of a virtual machine's memory if that is less.",
+      )
+      .optional(),
+  })
+  .describe("Compute.");
+
+export const options = {
+  blocks: { nova: nova.prefault({}) },
+  secrets: account("nova", "Nova"),
+  // Two APIs use Nova's own database and two cells. Conductor and scheduler use two databases, the console proxy one.
+  connections: ({ api, daemon }) => 2 * 3 * api + 5 * daemon,
+} satisfies ServiceOptions;

@@ -1,0 +1,68 @@
+import { z } from "zod";
+import { flag, integer } from "../../config/primitives";
+import type { ServiceOptions } from "../../config/service-options";
+
+/** The next one that is not less. */
+function powerOfTwo(count: number): number {
+  return 2 ** Math.ceil(Math.log2(count));
+}
+
+const ceph = z
+  .strictObject({
+    replicas: integer(2, 5, 3).describe("Copies of each object, each on another host. Default 3."),
+    minReplicas: integer(1, 4, 2).describe(
+      "Copies that Ceph needs to accept a write (min_size). Default 2: one host can fail.",
+    ),
+    placementGroups: integer(1, 4096)
+      .describe(
+        "Fewest placement groups of each of the three pools, a power of two. Ceph adds more as the pools fill. Default 16.",
+      )
+      .refine((count) => count === powerOfTwo(count), {
+        error: ({ input }) =>
+          `${String(input)} is not a power of two; use ${powerOfTwo(Number(input))}`,
+      })
+      .default(16),
+    osdFileGiB: integer(4, 65536, 20).describe(
+      "GiB of the file that an OSD uses instead of a disk. The file is sparse. Default 20.",
+    ),
+    osdMemoryMiB: integer(896, 262144, 2048).describe(
+      "Memory target of an OSD in MiB (osd_memory_target). Default 2048 (Ceph's own: 4096; its least: 896).",
+    ),
+    heartbeatSeconds: integer(1, 30)
+      .describe(
+        "Seconds between two heartbeats of an OSD. Default: 6 (Ceph's own), or a third of heartbeatGraceSeconds if that is less.",
+      )
+      .optional(),
+    monitorLeaseSeconds: integer(1, 30, 5).describe(
+      "Lease of the monitors in seconds (mon_lease). A lost one is noticed after twice that. Default 5 (Ceph's own).",
+    ),
+    heartbeatGraceSeconds: integer(3, 120, 20).describe(
+      "Seconds of silence until Ceph marks an OSD down and uses the other copies. Default 20 (Ceph's own): a busy disk can be silent for 10 s.",
+    ),
+    monitorFreePercent: integer(1, 90, 30).describe(
+      "Percent of free space on a monitor's root disk below which Ceph warns. Default 30 (Ceph's own).",
+    ),
+    adjustHeartbeatGrace: flag(true).describe(
+      "Whether an OSD that was slow before gets more time than heartbeatGraceSeconds. Default true (Ceph's own).",
+    ),
+  })
+  .describe("Ceph, which stores images, volumes and the disks of servers (VMs).");
+
+export const options = {
+  blocks: { ceph: ceph.prefault({}) },
+  secrets: {
+    "ceph-admin": { kind: "cephx", meaning: "Ceph's administrator", fixed: true },
+    "ceph-cinder": {
+      kind: "cephx",
+      meaning: "volumes and servers' disks in Ceph",
+      // Running servers keep the old key.
+      fixed: true,
+    },
+    "ceph-glance": { kind: "cephx", meaning: "images in Ceph" },
+    "ceph-mon": {
+      kind: "cephx",
+      meaning: "key that Ceph's monitors know each other by",
+      fixed: true,
+    },
+  },
+} satisfies ServiceOptions;

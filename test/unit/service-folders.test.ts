@@ -1,0 +1,108 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import test from "ava";
+import ts from "typescript";
+import type { Role } from "../../components/config";
+import { SERVICE_OPTIONS } from "../../components/config/catalogue";
+import type { ServiceOptions } from "../../components/config/service-options";
+import { leastMemoryMiB } from "../../components/hosts/memory";
+import { SERVICES } from "../../components/services";
+import { type Options, parsedCloud } from "../fixtures/config/fixtures";
+import { alone, development } from "./support/clouds";
+
+// A service's folder says everything about it.
+
+const COMPONENTS = path.join(__dirname, "../../components");
+
+/** Each file as it runs: without comments, types and their imports. */
+const CODE = new Map(
+  fs
+    .readdirSync(COMPONENTS, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".ts"))
+    .map((file) => [
+      file,
+      ts.transpile(fs.readFileSync(path.join(COMPONENTS, file), "utf8"), {
+        removeComments: true,
+        target: ts.ScriptTarget.ESNext,
+      }),
+    ]),
+);
+
+function importsOf(file: string): string[] {
+  return ts
+    .preProcessFile(CODE.get(file)!)
+    .importedFiles.filter(({ fileName }) => fileName.startsWith("."))
+    .map(({ fileName }) => path.join(path.dirname(file), fileName))
+    .flatMap((name) =>
+      [`${name}.ts`, path.join(name, "index.ts")].filter((each) => CODE.has(each)),
+    );
+}
+
+test("no files import each other at run time", (t) => {
+  const done = new Set<string>();
+  const visit = (file: string, chain: readonly string[]): void => {
+    t.false(chain.includes(file), [...chain, file].join(" → "));
+    if (done.has(file)) return;
+    done.add(file);
+    for (const each of importsOf(file)) visit(each, [...chain, file]);
+  };
+  for (const file of CODE.keys()) visit(file, []);
+  t.true(importsOf("services.ts").includes("hosts/watchdog/watchdog.ts"));
+});
+
+test("each options.ts is in the catalogue, and imports only what options are made of", (t) => {
+  const files = SERVICES.map(({ layer, name }) => `${layer}/${name}/options.ts`).filter((file) =>
+    CODE.has(file),
+  );
+  t.deepEqual(
+    Object.keys(SERVICE_OPTIONS),
+    files.map((file) => file.split("/")[1]),
+  );
+  t.deepEqual([...new Set(files.flatMap(importsOf))].sort(), [
+    "config/primitives.ts",
+    "config/service-options.ts",
+  ]);
+});
+
+test("a block or secret has one owner, and a service with a database counts its connections", (t) => {
+  const all = Object.entries<ServiceOptions>(SERVICE_OPTIONS);
+  for (const part of ["blocks", "secrets"] as const) {
+    const names = all.flatMap(([, each]) => Object.keys(each[part] ?? {}));
+    t.deepEqual(names, [...new Set(names)]);
+  }
+  for (const [name, { connections, secrets = {} }] of all)
+    t.is(connections !== undefined, `${name}-db` in secrets, name);
+});
+
+test("only url.ts writes a scheme", (t) => {
+  const writers = [...CODE].filter(([, code]) =>
+    /:\/\/|\burl\(\s*"http/.test(code.replace(/xmlns="\S+"/, "")),
+  );
+  // The schema has examples of what an operator writes.
+  t.deepEqual(writers.map(([file]) => file).sort(), ["config/schema.ts", "core/url.ts"]);
+});
+
+test("the services' memory adds up to what was measured for each role, and optional ones count", (t) => {
+  const least = (options: Options, role: Role): number =>
+    leastMemoryMiB(parsedCloud(options, "dev"), { roles: [role] });
+  const roles = ["controller", "compute", "network", "storage"] as const;
+  t.deepEqual(
+    roles.map((role) => least(development.options, role)),
+    [2900, 1200, 400, 1000],
+  );
+  t.is(least(alone.options, "controller"), 1400);
+  t.is(least({ ...development.options, services: ["heat"] }, "controller"), 3300);
+});
+
+test("optional services count for the database's connections", (t) => {
+  for (const [services, each] of [
+    [[], 131],
+    [["barbican"], 139],
+    [["heat"], 144],
+  ] as const) {
+    const options = { ...development.options, services, galera: { maxConnections: 50 } };
+    t.throws(() => parsedCloud(options, "dev"), {
+      message: new RegExp(`up to ${each} connections`),
+    });
+  }
+});
