@@ -19,6 +19,8 @@ export interface CloudOutputs {
   /** Certificate of the public APIs' CA, for clients that do not trust it yet. */
   readonly authority?: string;
   readonly vips: Cloud["vips"];
+  /** With libvirt: the public key that hypervisors have to accept for fencing. */
+  readonly fenceKey?: pulumi.Output<string>;
   /** Secret. */
   readonly adminPassword: pulumi.Output<string>;
   /** Secret: it logs in to every host. */
@@ -29,7 +31,7 @@ export interface CloudOutputs {
 
 /** The same as plain values, secrets in clear text. */
 export type Outputs = {
-  readonly [K in keyof CloudOutputs]: CloudOutputs[K] extends pulumi.Output<infer T>
+  readonly [K in keyof CloudOutputs]: CloudOutputs[K] extends pulumi.Output<infer T> | undefined
     ? T
     : CloudOutputs[K];
 };
@@ -62,6 +64,9 @@ export function outputs(context: Pick<Context, "cloud" | "secrets">): CloudOutpu
     // Of no step: clients need it.
     ...(cloud.tls?.authority === undefined ? {} : { authority: cloud.tls.authority }),
     vips: cloud.vips,
+    ...(cloud.backend === "libvirt"
+      ? { fenceKey: pulumi.unsecret(secrets.publicKey("libvirt-fence")) }
+      : {}),
     adminPassword: secrets.value("keystone-admin"),
     sshPrivateKey: secrets.value("ssh-deployer"),
     sshHostKeys: pulumi.unsecret(

@@ -9,6 +9,7 @@ import type { Context } from "../core/deploy";
 import { sortedJson } from "../core/document";
 import { SUITE } from "../hosts/created";
 import { BACKEND } from "./cinder/cinder";
+import { formerTestImages } from "./former-image";
 import { PHYSICAL_NETWORK } from "./ovn-chassis/ovn-chassis";
 import { apiOptions } from "./registration";
 import { scriptCommand, scriptPath } from "../core/paths";
@@ -33,7 +34,9 @@ export class Content extends pulumi.ComponentResource {
 
     const { cloud } = context;
     const options = apiOptions(this, context, "content", apis);
-    const images = cloud.content.testImage ? [this.testImage(cloud, options)] : [];
+    const images = cloud.content.testImage
+      ? (formerTestImages(context.journal, options) ?? [this.testImage(cloud, options)])
+      : [];
     const flavors = this.flavors(cloud, options);
     const subnet = this.externalNetwork(cloud, options);
     this.externalNetworkId = subnet.networkId;

@@ -1,0 +1,54 @@
+import test from "ava";
+import { password } from "../../components/secrets";
+import { SEED } from "../fixtures/config/fixtures";
+import { losses } from "./released/judge";
+import { readRecording, type Recording, STACK } from "./released/site";
+
+// The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
+
+/** Each release, with the losses that do its clouds no harm. */
+const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
+  "58e6c2a": [],
+  "406dae8": [
+    // Only the state forgets this volume (retainOnDelete). The hosts' disks stay on it.
+    /^delete libvirt-base-/,
+    // The command that built the test image. Deleting it runs nothing.
+    /^delete content-guest$/,
+  ],
+};
+
+for (const [commit, harmless] of Object.entries(RELEASES)) {
+  for (const backend of ["lab", "libvirt", "inventory"]) {
+    test.serial(`${backend} of ${commit} keeps its hosts, data, secrets and outputs`, async (t) => {
+      const found = await losses(readRecording(`${commit}-${backend}`));
+      t.deepEqual(
+        found.filter((line) => !harmless.some((each) => each.test(line))),
+        [],
+      );
+    });
+  }
+}
+
+test.serial(
+  "a plan that loses a host, a disk, a subnet, a secret or an output is refused",
+  async (t) => {
+    const novaPassword = password({ seed: SEED, stack: STACK, name: "nova", version: 1 });
+    // As if the release had named and derived these in another way.
+    const text = JSON.stringify(readRecording("58e6c2a-libvirt"))
+      .replaceAll(`"name":"${STACK}-cmp1"`, '"name":"cmp1"')
+      .replaceAll("::libvirt-store-ctl2", "::libvirt-osd-ctl2")
+      .replaceAll('"cidr":"10.85.3.0/24"', '"cidr":"10.85.2.0/23"')
+      .replaceAll(novaPassword, "another")
+      .replaceAll('"adminPassword":', '"rootPassword":');
+    const found = await losses(JSON.parse(text) as Recording);
+    for (const line of [
+      "replace libvirt-domain-cmp1",
+      "delete libvirt-osd-ctl2",
+      "replace content-subnet-external",
+      "secret base-secrets-ctl1 stdin.nova.value",
+      "secret registration-user-nova password",
+      "output.rootPassword",
+    ])
+      t.true(found.includes(line), `expected ${line}, got ${found.join(", ")}`);
+  },
+);
