@@ -75,6 +75,7 @@ function group(name: string, summary: string): Command {
 const YES = ["-y, --yes", "do not ask"] as const;
 const JSON_ = ["--json", "print JSON"] as const;
 const SKIP_POLICIES = ["--skip-policies", "do not check the plan against the policies"] as const;
+const PLAN = "read the output of pulumi preview --json --show-sames; - is standard input";
 const FLAGS = ["[flags...]", "after --: flags for pulumi"] as const;
 
 program.commandsGroup("Deploy:");
@@ -90,6 +91,7 @@ command("preview", "show what up would change, without connecting to a host")
   .option(...SKIP_POLICIES)
   .option("--report", "as Markdown for a pull request: what restarts, moves or is removed")
   .option("--base <dir>", "report: compare with this checkout instead of the stack's state")
+  .option("--plan <file>", `report: ${PLAN}`)
   .option("--limit <bytes>", "report: at most this many bytes (default: 60000)", wholeNumber)
   .option("--output <file>", "report: write it to this file");
 command("destroy", "remove a lab or virtual machines with all data, or forget existing servers")
@@ -150,7 +152,10 @@ command("drift [name...]", "find what changed on the hosts and in the API since 
   .option("--no-cloud", "leave out the API")
   .option(...YES)
   .option(...JSON_);
-command("explain <name>", "what a service, host, step or resource is, and what depends on it");
+command(
+  "explain <name>",
+  "what a service, host, step or resource is, and what depends on it",
+).option("--plan <file>", PLAN);
 command("logs <host> <service>", "print the log of a service that status lists").option(
   "-f, --follow",
   "follow the log",

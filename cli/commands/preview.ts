@@ -11,6 +11,7 @@ interface Options {
   readonly skipPolicies?: boolean;
   readonly report?: boolean;
   readonly base?: string;
+  readonly plan?: string;
   readonly limit?: number;
   readonly output?: string;
 }
@@ -22,6 +23,10 @@ export async function run(
 ): Promise<number> {
   const { diff = false, skipPolicies, report, ...reported } = options;
   if (report || Object.keys(reported).length > 0) {
+    if (flags.length > 0)
+      throw new Error(
+        "a report takes no flags for pulumi. Fix: leave them out, or save a plan for --plan",
+      );
     await writeReport(name, reported);
     return 0;
   }

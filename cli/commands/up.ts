@@ -43,9 +43,11 @@ export async function run(
 
   const asks = cloud.backend !== "lab" && !options.yes;
   // The preview counts the steps for the progress view. It doesn't know all flags of `up`.
-  if (asks || flags.length === 0) {
+  // At the end of an update, a policy pack comes too late.
+  if (asks || flags.length === 0 || flags.some((flag) => flag.startsWith("--policy-pack"))) {
+    const shared = flags.filter((flag) => !/^(-f|--skip-preview|--continue-on-error)\b/.test(flag));
     progress.begin("preview");
-    await operate(progress, ["preview", ...(asks ? ["--diff"] : []), ...flags], env);
+    await operate(progress, ["preview", ...(asks ? ["--diff"] : []), ...shared], env);
     if (!progress.findsChanges) progress.print("  nothing to change");
   }
   if (asks && progress.findsChanges) {

@@ -4,6 +4,7 @@ import { violations, RULES } from "../../components/guards/rules";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
 import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
+import { readPlan } from "../project/plan-file";
 import { planned } from "../project/room";
 import { stackCloud } from "../project/stack";
 import { ROOT } from "../../components/core/paths";
@@ -15,11 +16,11 @@ import { skipping } from "../../components/guards/skip";
  * or host.
  */
 export async function writeReport(stack: string, options: Options): Promise<void> {
-  const { base, limit, output } = options;
+  const { limit, output } = options;
   try {
     if (limit !== undefined && limit < LEAST_LIMIT)
       throw new Error(`--limit: expected at least ${LEAST_LIMIT} bytes, got ${limit}`);
-    const { plan, ...rest } = await planOf(stack, base);
+    const { plan, ...rest } = await planOf(stack, options);
     const text = report(plan, { stack, limit, ...rest });
     if (output === undefined) process.stdout.write(text);
     else fs.writeFileSync(output, text);
@@ -33,21 +34,39 @@ export async function writeReport(stack: string, options: Options): Promise<void
 
 interface Options {
   readonly base?: string;
+  readonly plan?: string;
   readonly limit?: number;
   readonly output?: string;
 }
 
 type Planned = Pick<ReportOptions, "notes" | "violations"> & { readonly plan: Plan };
 
-async function planOf(stack: string, base?: string): Promise<Planned> {
-  const { notes, plan } =
-    base === undefined ? await sinceLastUp(stack) : await between(stack, base);
+async function planOf(stack: string, options: Options): Promise<Planned> {
+  const { notes, plan } = await chosenPlan(stack, options);
+  // The rules need the stack's file too.
+  if (plan.steps.some(({ urn }) => !urn.startsWith(`urn:pulumi:${stack}::`)))
+    return {
+      plan,
+      notes: [
+        "The policies were not checked: the plan is of another stack. Name it with `--stack`.",
+      ],
+    };
   const { backend, hosts } = stackCloud(stack);
   const documents = plan.steps.flatMap(({ newState }) => documentOf(newState) ?? []);
   // A report is often made on another machine than the operator's, with another passphrase.
   const rules = RULES.filter(({ name }) => name !== "passphrase-outside-the-lab");
   const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };
   return { plan, notes, violations: violations(judged, rules) };
+}
+
+async function chosenPlan(
+  stack: string,
+  { base, plan }: Options,
+): Promise<{ plan: Plan; notes: string[] }> {
+  if (plan === undefined) return base === undefined ? sinceLastUp(stack) : between(stack, base);
+  if (base !== undefined)
+    throw new Error("expected --plan or --base, got both. Fix: leave one out");
+  return { plan: await readPlan(plan), notes: [] };
 }
 
 async function sinceLastUp(stack: string) {

@@ -2,6 +2,7 @@ import { createHash, X509Certificate } from "node:crypto";
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { parseArgs } from "node:util";
 import puppeteer, { type Browser, type CookieData, type Page } from "puppeteer-core";
 import { program } from "../../tools/program";
 import { stackCloud } from "../../cli/project/stack";
@@ -196,13 +197,17 @@ function quoted(text: string): string {
 }
 
 async function main(): Promise<void> {
-  const [instance, picture] = process.argv.slice(2);
-  if (instance === undefined || instance.startsWith("-")) {
+  const { values, positionals } = parseArgs({
+    options: { stack: { type: "string" } },
+    allowPositionals: true,
+  });
+  const [instance, picture] = positionals;
+  if (instance === undefined) {
     throw new Error(
       "expected the name of an instance, got none: test/cloud/dashboard.ts INSTANCE [PICTURE]",
     );
   }
-  const stack = process.env.STACK ?? "dev";
+  const stack = values.stack ?? process.env.STACK ?? "dev";
   const cloud = stackCloud(stack);
   const url = dashboardUrl(cloud);
   const kept = path.join(cloudFolder(stack), "horizon.png");

@@ -11,6 +11,7 @@ import { topologySvg } from "../../components/access/topology";
 import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { effectsOfOptions } from "./support/effects";
+import { formerTables } from "./support/former";
 import { orderTable } from "./support/order";
 import { planOf } from "./support/plan";
 import { optionsReference, policiesTable, reference } from "./support/reference";
@@ -72,6 +73,10 @@ test("the table of docs/policies.md is that of the policy pack", (t) => {
 test("docs/commands.md describes the commands of ./cloud", (t) => {
   const file = "docs/commands.md";
   isCurrent(t, file, withSections(read(file), { commands: reference(program) }));
+});
+
+test("docs/upgrade.md lists the former commands", (t) => {
+  isCurrent(t, "docs/upgrade.md", withSections(read("docs/upgrade.md"), formerTables()));
 });
 
 test("docs/options.md describes all options, and what a change restarts", (t) => {

@@ -44,7 +44,8 @@ export function toJson(scan: Scan): string {
         seconds: took,
         ...(error === undefined ? {} : { error }),
       })),
-      drift: findings(scan),
+      // Scripts may read `recreated` by its former name.
+      drift: findings(scan).map((each) => ({ ...each, anew: each.recreated })),
     },
     null,
     1,

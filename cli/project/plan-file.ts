@@ -1,0 +1,22 @@
+import * as fs from "node:fs";
+import { text } from "node:stream/consumers";
+import { parsePlan, type Plan } from "../../plan/plan";
+
+/** The plan of `--plan FILE`; `-` is standard input. */
+export async function readPlan(file: string): Promise<Plan> {
+  const refusal = (what: string, cause: unknown): Error =>
+    new Error(`--plan ${file}: ${what}. Fix: write it with pulumi preview --json --show-sames`, {
+      cause,
+    });
+  const content = await text(file === "-" ? process.stdin : fs.createReadStream(file)).catch(
+    (error: unknown) => {
+      throw refusal((error as Error).message, error);
+    },
+  );
+  try {
+    return parsePlan(content);
+  } catch (error) {
+    // Its message quotes the file, which may be one with secrets.
+    throw refusal("expected a plan, got other text", error);
+  }
+}
