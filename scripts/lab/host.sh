@@ -176,7 +176,9 @@ host_files() {
 host_apply() {
   local pid at=$LABDIR/hosts/$1
   [[ -d $at/pending ]] || return 0
-  [[ ! -d $at/pending/etc/systemd && ! -e $at/pending/etc/hostname && ! -e $at/pending/etc/machine-id ]] || return 1
+  # Settings of units, such as merging memory, can wait until the units restart.
+  [[ ! -d $at/pending/etc/systemd/network && ! -d $at/pending/etc/systemd/journald.conf.d ]] || return 1
+  [[ ! -e $at/pending/etc/hostname && ! -e $at/pending/etc/machine-id ]] || return 1
   read -r pid <"$(cg_host "$1")/vm/payload/init.scope/cgroup.procs" || return 1
   # Below a mounted overlay nothing may be written; through the guest's own root it may.
   lay_pending "$at" "/proc/$pid/root" || return 1
