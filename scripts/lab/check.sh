@@ -72,7 +72,12 @@ verb_preflight() {
   if ((EUID == 0)); then check_kernel; else lacks "not root (uid $EUID)" "run it as root: sudo -E"; fi
   check_room "$hosts" "$memory" "$disk"
   check_subnets
-  report
+  if [[ ${1:-} == --json ]]; then
+    jq -n '$ARGS.positional | map(split("\t") | {missing: .[0], fix: .[1]}) | {ok: (length == 0), findings: .}' --args "${FINDINGS[@]}"
+    report >/dev/null
+  else
+    report
+  fi
 }
 
 check_keyring() {

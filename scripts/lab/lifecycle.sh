@@ -71,6 +71,19 @@ lab_remove() {
   fi
 }
 
+verb_exec() {
+  need_root
+  [[ ${2:-} != -- ]] || set -- "$1" "${@:3}"
+  (($# >= 2)) || die 'usage: lab exec LAB -- COMMAND...'
+  want_lab "$1"
+  use_cgroup2
+  netns_exists || die "lab $LAB: expected its namespace $NETNS, got none. Fix: ./cloud lab resume -s $LAB"
+  # In the lab's cgroup, so that destroy ends what still runs.
+  mkdir -p "$(cg_lab)/exec"
+  echo "$$" >"$(cg_lab)/exec/cgroup.procs"
+  exec nsenter "--net=$NETNS_FILE" -- "${@:2}"
+}
+
 verb_list() {
   local d on host hosts
   for d in "$STATE"/labs/*/; do

@@ -3,19 +3,40 @@
 
 verb_power() {
   need_root
-  [[ $# == 3 && $2 == @(on|off) ]] || die 'usage: lab power LAB on|off HOST'
+  [[ $# == 3 && $2 == @(on|off|reset|status) ]] || die 'usage: lab power LAB on|off|reset|status HOST, or: lab power LAB off --all'
   local action=$2 host=$3 now=off
   want_lab "$1"
   use_cgroup2
+  if [[ $action == off && $host == --all ]]; then
+    power_off_all
+    return
+  fi
   want_host "$host"
   host_lock "$host"
   if cg_alive "$(cg_host "$host")"; then now=on; fi
+  if [[ $action == status ]]; then
+    if [[ $now == off && -e $LABDIR/hosts/$host/power ]]; then cat "$LABDIR/hosts/$host/power"; else echo "$now"; fi
+    return
+  fi
   if [[ $now == "$action" ]]; then
     echo unchanged
     return
   fi
-  if [[ $action == on ]]; then power_on "$host"; else power_off "$host" 'lab power off'; fi
+  [[ $action == on ]] || power_off "$host" 'lab power off'
+  [[ $action == off ]] || power_on "$host"
   echo "$action: host $host of lab $LAB"
+}
+
+power_off_all() {
+  local host count=0
+  for host in $(lab_hosts); do
+    cg_alive "$(cg_host "$host")" || continue
+    host_lock "$host"
+    power_off "$host" 'lab power off --all'
+    unlock
+    count=$((count + 1))
+  done
+  if ((count)); then echo "off: $count hosts of lab $LAB"; else echo unchanged; fi
 }
 
 want_host() {

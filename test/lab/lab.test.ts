@@ -315,6 +315,18 @@ test("a host reboots, shuts down and keeps its disk", async (t) => {
   t.is(await lab.on(12, "cat /root/disk"), "kept");
 });
 
+test("the script resets a host, cuts the power of all, and runs a command in the lab", async (t) => {
+  const power = (...words: string[]) => lab.run(["power", lab.name, ...words]);
+  const boot = await lab.boot(12);
+  await power("reset", "h12");
+  await lab.boot(12, boot);
+  t.is(await power("status", "h12"), "on");
+  t.regex(await power("off", "--all"), /^off: \d hosts/);
+  t.regex(await power("status", "h11"), /off: lab power off --all/);
+  await lab.run(["resume", lab.name]);
+  t.regex(await lab.run(["exec", lab.name, "--", "ip", "-br", "link"]), /br-mgmt/);
+});
+
 test("a new key or BMC password needs no restart, and a new address does", async (t) => {
   const boot = await lab.boot(12);
   await lab.on(12, "echo '# mine' >/etc/resolv.conf");
