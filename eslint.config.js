@@ -56,4 +56,22 @@ module.exports = tseslint.config(
       ],
     },
   },
+  // Imports go one way, and the package has no tools, tests or benchmarks.
+  ...Object.entries({ cli: [], plan: ["cli"], components: ["cli", "plan"] }).map(
+    ([folder, above]) => ({
+      files: [`${folder}/**/*.ts`],
+      rules: {
+        "no-restricted-imports": [
+          "error",
+          {
+            patterns: [
+              {
+                regex: `^(\\.\\./)+(${[...above, "bench", "policy", "test", "tools"].join("|")})/`,
+              },
+            ],
+          },
+        ],
+      },
+    }),
+  ),
 );

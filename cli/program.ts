@@ -1,6 +1,7 @@
 import { createRequire } from "node:module";
 import { Argument, Command, Help, InvalidArgumentError, Option } from "commander";
 import type * as environment from "./project/environment";
+import type * as inCode from "./project/in-code";
 
 /**
  * All commands, for `./cloud --help` and docs/commands.md. This file loads nothing heavy: what a command does is in a file of its
@@ -55,6 +56,9 @@ function command(usage: string, summary: string, parent = program): Command {
       const load = createRequire(__filename);
       const { stack, ...options } = made.opts<{ stack: string }>();
       const { enter } = load("./project/environment") as typeof environment;
+      // `run` has to work while the program is broken.
+      if (!["init", "run"].includes(file))
+        await (load("./project/in-code") as typeof inCode).readArguments(stack);
       // Most of `config` works without Pulumi.
       if (file !== "config" && !(await enter(stack, file))) return;
       const { run } = load(`./commands/${file}`) as { readonly run: Run };

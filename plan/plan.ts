@@ -1,7 +1,6 @@
-import { RUNNER, type StepDocument, withoutSudo } from "../components/core/document";
 import type { ResourceState } from "../components/core/state";
 
-export { type Inputs, nameOf, type ResourceState } from "../components/core/state";
+export { documentOf, type Inputs, nameOf, type ResourceState } from "../components/core/state";
 
 /** Pulumi's plans (`pulumi preview --json --show-sames`), as far as the commands read them. */
 
@@ -71,17 +70,4 @@ export function failure({ stdout, stderr }: { stdout: string; stderr: string }):
 export function hostIn(name: string, hosts: Iterable<string>): string | undefined {
   const found = [...hosts].filter((host) => name.endsWith(`-${host}`));
   return found.sort((a, b) => b.length - a.length)[0];
-}
-
-/** The document of a step; undefined for any other resource. */
-export function documentOf(
-  state: Pick<ResourceState, "inputs"> | undefined,
-): StepDocument | undefined {
-  const inputs = state?.inputs;
-  // Pulumi's policies throw for an unknown value: only a step's input is read.
-  if (withoutSudo(inputs?.create) !== RUNNER) return undefined;
-  const text = inputs?.stdin;
-  return typeof text === "string" && text.startsWith("{")
-    ? (JSON.parse(text) as StepDocument)
-    : undefined;
 }

@@ -1,7 +1,6 @@
 import { stringify } from "yaml";
 import { ConfigError, isSecretOption } from "../../components/config";
 import { formatPath } from "../../components/config/errors";
-import { execute } from "../../components/core/process";
 import { setOption, unsetOption } from "../operations/config/change";
 import { checked } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
@@ -11,6 +10,7 @@ import { stackSource } from "../project/stack";
 import { keyFor } from "../project/stack-write";
 import { ensureStack } from "../project/state";
 import { openStackFile } from "../project/stack-file";
+import { showPulumi } from "../../components/core/pulumi";
 
 interface Options {
   readonly json?: boolean;
@@ -76,9 +76,9 @@ function byPulumi(
   const flags = ["--stack", stack, ...(json ? ["--json"] : []), ...(secret ? ["--secret"] : [])];
   // Pulumi takes whole numbers for numbers, and decimals for text.
   if (!secret && /^-?\d+\.\d+$/.test(value ?? "")) flags.push("--type", "float");
-  if (key === undefined) return execute("pulumi", ["config", ...flags]);
+  if (key === undefined) return showPulumi(["config", ...flags]);
   const values = value === undefined ? [] : [value];
-  return execute("pulumi", [
+  return showPulumi([
     "config",
     verb === "unset" ? "rm" : verb,
     ...flags,

@@ -1,10 +1,9 @@
 import { precheck, publicKey, table } from "../../components/guards/precheck";
 import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
-import { certificateKey, checkPair } from "../../components/guards/certificate";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM, forThisStack } from "../program";
 import { openStack } from "../project/engine";
-import { stackSecrets, ensureSeed } from "../project/state";
+import { stackSecrets, ensureSeed, checkCertificate } from "../project/state";
 
 interface Options {
   readonly json?: boolean;
@@ -15,6 +14,7 @@ export async function run(stack: string, options: Options): Promise<number> {
   const { known } = await openStack(stack);
   // The key has to be on the servers before there is a certificate.
   const cloud = options.publicKey ? cloudBeforeTls(stack).cloud : stackCloud(stack);
+  checkCertificate(cloud);
   announce(cloud);
   if (cloud.backend !== "inventory" && !(cloud.backend === "libvirt" && options.publicKey))
     throw new Error(`precheck is for bare metal; the hosts of ${stack} are made by ./cloud up`);
@@ -23,9 +23,7 @@ export async function run(stack: string, options: Options): Promise<number> {
     console.log(publicKey(cloud, stackSecrets(stack)));
     return 0;
   }
-  const secrets = stackSecrets(stack);
-  checkPair(cloud, certificateKey(cloud, secrets));
-  const findings = await precheck(cloud, stackSource(stack), secrets, known);
+  const findings = await precheck(cloud, stackSource(stack), stackSecrets(stack), known);
   console.log(
     options.json ? JSON.stringify(findings, null, 1) : forThisStack(table(cloud, findings)),
   );

@@ -5,6 +5,7 @@ import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";
 import { stackCloud } from "../project/stack";
 import { skipping } from "../../components/guards/skip";
+import { checkCertificate } from "../project/state";
 
 interface Options {
   readonly diff?: boolean;
@@ -32,6 +33,7 @@ export async function run(
   }
   const cloud = stackCloud(name);
   await openStack(name);
+  checkCertificate(cloud);
   announce(cloud);
   const hosts = cloud.hosts.map((host) => host.name);
   const progress = new Progress(

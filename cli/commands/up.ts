@@ -7,7 +7,7 @@ import { COULD_NOT_RUN } from "../program";
 import { changeLines, Progress } from "../progress";
 import { forgetPending, openStack, operate } from "../project/engine";
 import { stackCloud } from "../project/stack";
-import { ensureSeed } from "../project/state";
+import { ensureSeed, checkCertificate } from "../project/state";
 import { announce, ask } from "../terminal";
 
 interface Options {
@@ -25,6 +25,7 @@ export async function run(
 ): Promise<number> {
   const cloud = stackCloud(name);
   const { known, pending } = await openStack(name);
+  checkCertificate(cloud);
   announce(cloud);
   ensureSeed(name, known);
   for (const { resource } of pending.filter(

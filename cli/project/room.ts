@@ -10,6 +10,7 @@ import type { Planned } from "../../plan/report/compare";
 import { NAMESPACE, foldersUp } from "../../components/core/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
+import { isSecretOption } from "../../components/config/schema";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
@@ -49,7 +50,7 @@ export class Room {
     // Links lead to it from elsewhere.
     const room = new Room(path.resolve(root), stack);
     try {
-      await room.pulumi("stack", "init", stack, "--no-select");
+      await room.pulumi(["stack", "init", stack, "--no-select"]);
       room.salt =
         /^encryptionsalt: (.*)$/m.exec(fs.readFileSync(room.stackFile, "utf8"))?.[1] ?? "";
       await room.configure(withoutSecrets(fs.readFileSync(file, "utf8")));
@@ -70,7 +71,7 @@ export class Room {
   async configure(text: string): Promise<void> {
     fs.writeFileSync(this.stackFile, `${text}encryptionsalt: ${this.salt}\n`);
     // It is no secret, so it may be an argument.
-    await this.pulumi(
+    await this.pulumi([
       "config",
       "set",
       "--stack",
@@ -78,15 +79,18 @@ export class Room {
       "--secret",
       `${NAMESPACE}:seed`,
       SEED,
-    );
+    ]);
   }
 
   /** @throws Error with what the engine said, if the program refuses. */
-  async preview(): Promise<Planned> {
+  async preview(env: NodeJS.ProcessEnv = {}): Promise<Planned> {
     const file = path.join(this.folder, "plan.json");
     const { stdout } = await this.pulumi(
-      ...["preview", "--stack", this.stack, "--json", "--show-sames"],
-      ...["--save-plan", file, "--show-secrets"],
+      [
+        ...["preview", "--stack", this.stack, "--json", "--show-sames"],
+        ...["--save-plan", file, "--show-secrets"],
+      ],
+      env,
     );
     const { resourcePlans } = JSON.parse(fs.readFileSync(file, "utf8")) as SavedPlan;
     return {
@@ -97,7 +101,7 @@ export class Room {
     };
   }
 
-  private async pulumi(...args: readonly string[]): Promise<Outcome> {
+  private async pulumi(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Outcome> {
     const environment = ownEnvironment({
       backend: this.backend,
       // The lab is not looked at; if it were, it would not be a person's own.
@@ -107,7 +111,7 @@ export class Room {
     const outcome = await runPulumi(args, {
       folder: this.work,
       // The report lists broken rules itself.
-      env: { ...environment, ...skipping("policies") },
+      env: { ...environment, ...skipping("policies"), ...env },
     });
     if (outcome.status !== 0) throw new Error(failure(outcome));
     return outcome;
@@ -133,16 +137,32 @@ export function withoutSecrets(text: string): string {
   const { config = {} } = withoutLiterals(parseYaml(text, "the stack file").value ?? {}) as {
     config?: Record<string, unknown>;
   };
-  return stringify({ config: withoutEncrypted(config) ?? {} }, { compat: "yaml-1.1" });
+  // The cloud does without its secrets in a preview. A site's program may require its own.
+  const entries = Object.entries(config).map(
+    ([key, value]) =>
+      [
+        key,
+        withoutEncrypted(
+          value,
+          isSecretOption(key.split(":").at(-1)!) || key.startsWith(`${NAMESPACE}:`)
+            ? undefined
+            : "placeholder",
+        ),
+      ] as const,
+  );
+  return stringify({ config: Object.fromEntries(entries) }, { compat: "yaml-1.1" });
 }
 
-function withoutEncrypted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutEncrypted).filter((each) => each !== undefined);
+function withoutEncrypted(value: unknown, placeholder?: string): unknown {
+  if (Array.isArray(value))
+    return value
+      .map((each) => withoutEncrypted(each, placeholder))
+      .filter((each) => each !== undefined);
   if (typeof value !== "object" || value === null) return value;
-  if ("secure" in value) return undefined;
+  if ("secure" in value) return placeholder;
   const all = Object.entries(value);
   const left = all
-    .map(([key, each]) => [key, withoutEncrypted(each)] as const)
+    .map(([key, each]) => [key, withoutEncrypted(each, placeholder)] as const)
     .filter(([, each]) => each !== undefined);
   // A map of nothing but passwords is one: what is left of it would be taken for a map in clear.
   return left.length === 0 && all.length > 0 ? undefined : Object.fromEntries(left);

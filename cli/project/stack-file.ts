@@ -6,6 +6,7 @@ import { readStackFile, type StackFile, stackFileName } from "../../components/c
 import type { Options } from "../../components/config/tree";
 import { readText } from "../../components/config/yaml";
 import { NAMESPACE, ROOT } from "../../components/core/paths";
+import { isSecretOption } from "../../components/config/schema";
 
 /** The project's stack files. Doesn't load Pulumi's SDK: every command begins with it. */
 
@@ -13,9 +14,37 @@ export function namesOf(stack: string): Names {
   return { project: NAMESPACE, stack };
 }
 
+/** By stack: the options that its program passes as arguments. cli/project/in-code.ts reads them before a command runs. */
+export const programArguments = new Map<string, Options>();
+
+/** Whether the stack's file leaves the options to the program. The command itself reports a file that is missing, empty or wrong. */
+export function mayBeInCode(stack: string): boolean {
+  try {
+    const {
+      content = {},
+      options = {},
+      strays = [],
+    } = readStackFile(ROOT, namesOf(stack), true) ?? {};
+    return (
+      Object.keys(content).length > 0 &&
+      strays.length === 0 &&
+      Object.keys(options).every(isSecretOption)
+    );
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
+}
+
+/** Where every command gets the options from, as they are written: in the file, or in the program. */
+export function rawOptions(stack: string): StackFile {
+  const file = openStackFile(stack);
+  return { ...file, options: { ...file.options, ...programArguments.get(stack) } };
+}
+
 /** A stack's file as it is written, with its mistakes. */
 export function openStackFile(stack: string): StackFile {
-  const file = readStackFile(ROOT, namesOf(stack));
+  const file = readStackFile(ROOT, namesOf(stack), programArguments.has(stack));
   if (file) return file;
   throw new Error(
     `the stack ${stack} has no file ${stackFileName(ROOT, stack)}. Fix: write it, or name another stack: -s dev`,
@@ -28,7 +57,7 @@ export function openStackFile(stack: string): StackFile {
  * @throws ConfigError for mistakes that Pulumi would hide when it writes the file: it turns `021` into 17.
  */
 export function stackFile(stack: string): Options {
-  const file = openStackFile(stack);
+  const file = rawOptions(stack);
   const { options, mistakes } = respell(file.options);
   mistakes.unshift(...file.strays);
   if (mistakes.length > 0) throw new ConfigError(namesOf(stack), mistakes);

@@ -4,13 +4,14 @@ import {
   parseSource,
   type Source,
   withFiles,
+  isSecretOption,
 } from "../../components/config";
 import type { Mistake } from "../../components/config/errors";
 import { LIMITS } from "../../components/config/limits";
 import { checkEncryption, withoutSecretOptions } from "../../components/config/secret-options";
 import { emptyFile, type StackFile } from "../../components/config/stack-file";
 import { withoutLiterals } from "../../components/config/tree";
-import { namesOf, openStackFile } from "./stack-file";
+import { namesOf, openStackFile, programArguments, rawOptions } from "./stack-file";
 import { ROOT } from "../../components/core/paths";
 
 /** A stack's options, as the commands see them. */
@@ -48,17 +49,16 @@ export function stackSource(stack: string): Source {
   };
 }
 
-/** Where every command gets the options from, as they are written. */
-export function rawOptions(stack: string): StackFile {
-  return openStackFile(stack);
-}
-
 /**
  * What every command calls before it edits a stack's YAML.
  *
- * @param _option Its name at the top, such as `hosts` or `secrets`.
+ * @param option Its name at the top, such as `hosts` or `secrets`.
  */
-export function editableStack(stack: string, _option: string): StackFile {
+export function editableStack(stack: string, option: string): StackFile {
+  if (programArguments.has(stack) && !isSecretOption(option))
+    throw new Error(
+      `the options of ${stack} are arguments of OpenStackCloud, not in a stack file. Fix: change ${option} in your program`,
+    );
   return openStackFile(stack);
 }
 

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { ownOptions, type StackSecrets } from "../../components/config";
+import { ownOptions, type StackSecrets, type Cloud } from "../../components/config";
 import { NAMESPACE } from "../../components/core/paths";
 import { pulumi, NO_STACK, type Place } from "../../components/core/pulumi";
 import {
@@ -14,6 +14,7 @@ import { lostSeed } from "../../components/guards/messages";
 import { respell } from "../../components/config/spelling";
 import { openStackFile } from "./stack-file";
 import { keepingLayout } from "./stack-write";
+import { certificateKey, checkPair } from "../../components/guards/certificate";
 
 /** What only Pulumi can read of a stack: its secrets and its state. */
 
@@ -61,7 +62,7 @@ export function ensureStack(stack: string): State {
   try {
     return readState(stack);
   } catch (error) {
-    if (!NO_STACK.test((error as Error).message)) throw error;
+    if (!(error as Error).message.includes(NO_STACK)) throw error;
     // To select it would decide which cloud a person's next plain pulumi command changes.
     keepingLayout(stack, () => pulumi(["stack", "init", stack, "--no-select"]));
     return { resources: [], pending: [] };
@@ -80,4 +81,10 @@ export function ensureSeed(stack: string, known: readonly unknown[]): void {
 export function createSeed(stack: string, place?: Place): void {
   const seed = randomBytes(48).toString("base64");
   pulumi(["config", "set", "--stack", stack, "--secret", `${NAMESPACE}:seed`], seed, place);
+}
+
+/** The program compares certificate and key only in an update. A command has the stack's own secrets, so it can say so earlier. */
+export function checkCertificate(cloud: Cloud): void {
+  // Reading secrets needs the passphrase or a key service, so do it only for TLS.
+  if (cloud.tls !== undefined) checkPair(cloud, certificateKey(cloud, stackSecrets(cloud.stack)));
 }

@@ -15,6 +15,7 @@ import { decoded, respell } from "./spelling";
 import { emptyFile, readStackFile } from "./stack-file";
 import { isMap, Literal, type Options, pathsOf, valueAt } from "./tree";
 import { NAMESPACE, ROOT } from "../core/paths";
+import { reportArguments } from "./arguments";
 
 /** The program's configuration, as Pulumi passes it. */
 
@@ -45,13 +46,14 @@ export function loadSource(args?: CloudOptions): Source {
   inCode = args !== undefined;
   const names = currentNames();
   const passed = passedOptions();
+  if (args) checkArguments(names, args, respell(passed).options);
+  reportArguments(args);
   const warnings = checkStackFile(names, passed);
   // Pulumi decrypts before it hands over, so only this tells an encrypted value from one in clear text.
   checkEncryption(
     names,
     passedOptions((text, key) => (isStoredAsSecret(key) ? { secure: "" } : decoded(text))),
   );
-  if (args) checkArguments(names, args, respell(passed).options);
   const source = withFiles(args ? { ...args, ...loadStackSecrets() } : passed, ROOT);
   return { ...source, warnings: [...warnings, ...(source.warnings ?? [])] };
 }

@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { ROOT } from "./paths";
-import { collect, type CollectOptions, type Outcome } from "./process";
+import { collect, type CollectOptions, type Outcome, execute } from "./process";
 
-/** The one way to run Pulumi: its own command, in a project's folder, without questions. */
+/** The one way to run Pulumi: its own command, in a project's folder. */
 
 /** Most steps wait for something on their host, so as many run at once as there is to do. */
 export const PARALLEL = 64;
@@ -31,12 +31,12 @@ export function pulumi(args: readonly string[], input = "", place: Place = {}): 
   });
   if (error) throw explained(program, error);
   if (status === 0) return stdout;
-  const fix = NO_STACK.test(stderr) ? ". Fix: if the stack is new, run ./cloud up" : "";
+  const fix = stderr.includes(NO_STACK) ? ". Fix: if the stack is new, run ./cloud up" : "";
   throw new Error(`pulumi ${args[0]} failed: ${stderr.trim().replace(/^error: /, "")}${fix}`);
 }
 
 /** Pulumi's message for a stack that its backend doesn't have. */
-export const NO_STACK = /no stack named/;
+export const NO_STACK = "no stack named";
 
 /** How a long command ended. */
 export function runPulumi(
@@ -47,6 +47,11 @@ export function runPulumi(
   return collect(program, all, { ...options, onOutput, onStart }).catch((error: unknown) => {
     throw explained(program, error as Error);
   });
+}
+
+/** Runs a command that prints to the person, and may ask them. Returns its exit code. */
+export function showPulumi(args: readonly string[]): Promise<number> {
+  return execute("pulumi", args);
 }
 
 function invocation(

@@ -17,7 +17,7 @@ export function currentState(): State {
 
 /** An error for the operator, as the class that Pulumi prints without a stack. A TypeError and its like is a bug, and keeps it. */
 export function forOperator(error: unknown): unknown {
-  if (!(error instanceof Error && error.name === "Error")) return error;
+  if (!(error instanceof Error && ["Error", "ConfigError"].includes(error.name))) return error;
   // Once the program's module has returned, Pulumi prints the stack of that class, too.
   return Object.assign(new pulumi.RunError(error.message), { stack: error.message });
 }

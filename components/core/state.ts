@@ -1,4 +1,5 @@
 import { pulumi } from "./pulumi";
+import { RUNNER, type StepDocument, withoutSudo } from "./document";
 
 /** A stack's state (`pulumi stack export`), as far as the program and the commands read it. */
 
@@ -84,4 +85,17 @@ function unwrapped(_key: string, value: unknown): unknown {
   return typeof value === "object" && value !== null && "plaintext" in value
     ? JSON.parse(value.plaintext as string)
     : value;
+}
+
+/** The document of a step; undefined for any other resource. */
+export function documentOf(
+  state: Pick<ResourceState, "inputs"> | undefined,
+): StepDocument | undefined {
+  const inputs = state?.inputs;
+  // Pulumi's policies throw for an unknown value: only a step's input is read.
+  if (withoutSudo(inputs?.create) !== RUNNER) return undefined;
+  const text = inputs?.stdin;
+  return typeof text === "string" && text.startsWith("{")
+    ? (JSON.parse(text) as StepDocument)
+    : undefined;
 }

@@ -21,6 +21,7 @@ import { lostSeed, PHASE, REFUSED } from "./messages";
 import { precheck, table as findingsTable } from "./precheck";
 import { violations } from "./rules";
 import { healthySeconds, type Skippable, skipped } from "./skip";
+import { rotationRefusals } from "./rotation";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -46,8 +47,7 @@ export class Guards {
   checkChange(): void {
     const { cloud, known, life, secrets } = this;
     if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
-    checkPair(cloud, certificateKey(cloud, secrets));
-    refuse(life.refusals);
+    refuse([...life.refusals, ...rotationRefusals(cloud, this.state)]);
     for (const line of life.lines) void pulumi.log.info(line);
   }
 
@@ -70,6 +70,8 @@ export class Guards {
   /** Before the first step of an update: asks the hosts, and clears away what an interrupted update left. */
   async beforeSteps(outputs: Outputs): Promise<void> {
     const { cloud, known } = this;
+    // Not in a preview: that of a pull request has another seed, and so another key.
+    checkPair(cloud, certificateKey(cloud, this.secrets));
     refuse([...proxyRefusals(cloud), ...(known.length === 0 ? parallelRefusals(cloud) : [])]);
     if (cloud.backend === "lab") await this.resumeLab();
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();

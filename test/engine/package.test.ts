@@ -75,7 +75,7 @@ for (const flags of [
     const site = await installed(t);
     await site.run(`${INIT} ${flags} -s production`);
     const { backend, hosts } = JSON.parse(
-      await site.run("./cloud config check --json -s production"),
+      await site.run("./cloud config check --json -s production | jq .configuration"),
     ) as { backend: string; hosts: unknown[] };
     t.is(backend, flags.split(" ")[1]!);
     t.is(hosts.length === 3, flags.endsWith("only"));
@@ -99,7 +99,10 @@ test("the commands see a cloud that is defined in code, and don't edit it", asyn
       .read("Pulumi.dev.yaml")
       .replace(/^ {2}openstack-ha:region[^]*(?=^ {2}openstack-ha:seed)/m, ""),
   );
-  site.write("index.ts", programOfGuide("Pass the options as arguments"));
+  // With a secret of its own.
+  await site.run('eval "$(./cloud env)"; echo text | pulumi config set --secret token');
+  const own = 'import { Config } from "@pulumi/pulumi";\nnew Config().requireSecret("token");\n';
+  site.write("index.ts", own + programOfGuide("Pass the options as arguments"));
   t.regex(await site.run("./cloud preview"), /\+ keystone-start {2}ctl1 ctl2 ctl3$/m);
   const edit = await site.attempt("./cloud config set haproxy.fall 3");
   t.is(edit.status, 2);

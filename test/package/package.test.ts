@@ -13,7 +13,7 @@ async function newSite(t: ExecutionContext, source: (site: Site) => string, flag
   await site.run(`npm init -y; npm install --ignore-scripts ${source(site)}`);
   await site.run(`npx --no-install openstack-ha init -s site ${flags}`, true);
   // Beside a person's own lab.
-  site.write("Pulumi.site.yaml", site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.89."));
+  site.write("Pulumi.site.yaml", site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.95."));
   t.teardown(async () => {
     await site.run("./cloud destroy -s site", true);
     site.remove();

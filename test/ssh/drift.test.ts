@@ -183,11 +183,11 @@ test.serial(
   },
 );
 
-test.serial("an update after a repair changes nothing, and asks no host", async (t) => {
+test.serial("an update after a repair runs no step", async (t) => {
   world.received();
   const outcome = await up("--expect-no-changes");
   t.is(outcome.status, 0, outcome.stdout + outcome.stderr);
-  t.deepEqual(world.received(), []);
+  t.deepEqual(ran(), []);
 });
 
 test.serial("a configuration that was changed since is not brought by a repair", async (t) => {

@@ -157,6 +157,16 @@ test.serial(
   },
 );
 
+test.serial("a new version of a key that can't be rotated", async (t) => {
+  await configure({ "secretVersions.rabbitmq-cookie": 2 });
+  await refuses(t, /rabbitmq-cookie: this key can't be rotated yet, and the cloud has version 1/);
+});
+
+test.serial("a certificate of another key", async (t) => {
+  await configure({ tls: readStackFile("Pulumi.production.example.yaml").tls });
+  await refuses(t, /tls\.certificate: it doesn't match the private key/);
+});
+
 test.serial("a stack file that has lost its seed", async (t) => {
   fs.copyFileSync(project.configFile(STACK, "seedless", options), stackFile());
   await refuses(t, /expected the seed of this cloud .* Fix: restore the file/);

@@ -4,13 +4,14 @@ import { withoutSecretOptions } from "../../../components/config/secret-options"
 import { type Path, withValue } from "../../../components/config/tree";
 import { ROOT } from "../../../components/core/paths";
 import { pulumi } from "../../../components/core/pulumi";
-import { editableStack, rawOptions } from "../../project/stack";
+import { editableStack } from "../../project/stack";
 import { planEdit } from "../../project/stack-edit";
 import { keepingLayout, keyFor, writeProjectFile } from "../../project/stack-write";
 import { ensureStack } from "../../project/state";
 import { checked } from "./check";
 import { refuseUnknown } from "./option-path";
 import { askValue, typedValue } from "./value";
+import { rawOptions } from "../../project/stack-file";
 
 /** `config set` and `config unset`: check first, then write. */
 
