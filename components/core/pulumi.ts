@@ -61,7 +61,14 @@ function invocation(
   // A wrapper may have gone elsewhere.
   const common = ["--cwd", folder, "--non-interactive", "--color", "never"];
   const [program, ...rest] = [...wrapper, "pulumi", ...common, ...args];
-  const all = { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true", ...env };
+  const all = {
+    ...process.env,
+    PULUMI_SKIP_UPDATE_CHECK: "true",
+    // The engine sets these for the program. A second pulumi would ask the name server for them.
+    PULUMI_LOG_OTLP_ENDPOINT: undefined,
+    PULUMI_OTEL_EXPORTER_OTLP_ENDPOINT: undefined,
+    ...env,
+  };
   return [program!, rest, { cwd: folder, env: all }];
 }
 
