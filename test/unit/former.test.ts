@@ -7,7 +7,7 @@ import { program } from "../../cli/program";
 import { PACKAGE } from "../../components/core/paths";
 import { scripts } from "../../package.json";
 
-// What operators typed at 406dae8. test/engine/former.test.ts runs some of it with Pulumi.
+// What operators typed at 406dae8. test/commands/former.test.ts runs some of it with Pulumi.
 
 /** @param line May begin with variables, as in a shell. */
 function translated(line: string): { line: string; warnings: readonly string[] } {

@@ -18,7 +18,7 @@ import { development } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { temporaryFolder } from "./support/runner";
 
-// The report of a preview by itself: texts, order, limits. What it says of real plans is in test/engine/report.test.ts.
+// The report of a preview by itself: texts, order, limits. What it says of real plans is in test/commands/report.test.ts.
 
 const URN = "urn:pulumi:dev::openstack-ha::openstack-ha:ha:Haproxy$command:remote:Command::";
 const STACK = { stack: "dev" };

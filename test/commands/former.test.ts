@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test from "ava";
 import { collect, type Outcome } from "../../components/core/process";
 import { readStackFile } from "../fixtures/config/fixtures";
-import { Project } from "./support/engine";
+import { Project } from "../engine/support/engine";
 
 // Command lines from the documents of 406dae8, by the real engine.
 

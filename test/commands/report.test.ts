@@ -9,7 +9,7 @@ import { compare, type Planned } from "../../plan/report/compare";
 import { Room } from "../../cli/project/room";
 import { readStackFile, set, stackFileText, type Options } from "../fixtures/config/fixtures";
 import { matchFile } from "../unit/support/snapshots";
-import { needPulumi, REPOSITORY } from "./support/engine";
+import { needPulumi, REPOSITORY } from "../engine/support/engine";
 
 // What the report says of changes of the development stack, by Pulumi's own previews: without a host, a cloud, a state or a
 // secret of a real one. The stack's own file stays as it is.

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { command, commandLine } from "../ssh/support/command";
-import { Project, REPOSITORY } from "./support/engine";
+import { Project, REPOSITORY } from "../engine/support/engine";
 
 test("destroy says what happens to existing servers, and does nothing unasked", async (t) => {
   const project = await Project.open("metal");

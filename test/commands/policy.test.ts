@@ -1,7 +1,7 @@
 import * as path from "node:path";
 import test from "ava";
 import { readStackFile, set, type Options } from "../fixtures/config/fixtures";
-import { Project, REPOSITORY, type Outcome } from "./support/engine";
+import { Project, REPOSITORY, type Outcome } from "../engine/support/engine";
 
 // The policy pack in Pulumi itself: a stack that keeps its rules, and one that breaks an advisory and a mandatory one.
 
