@@ -161,9 +161,7 @@ test.serial(
   "servers are reached at floating addresses, and keep what they write to a volume",
   async (t) => {
     t.timeout(20 * 60_000);
-    const status = await metal.cloud(
-      ...["run", "node", "--require", "tsx/cjs", "components/guards/first-server.ts"],
-    );
+    const status = await metal.cloud("first-server");
     // What it found goes with the cloud.
     const evidence = path.join(cloudFolder(METAL), "first-server.txt");
     if (status !== 0 && fs.existsSync(evidence)) t.log(fs.readFileSync(evidence, "utf8"));
@@ -175,7 +173,7 @@ test.serial(
   "the precheck lets a cloud's own hosts pass, and a second up changes nothing",
   async (t) => {
     t.deepEqual(errors(await precheck()), []);
-    t.is((await metal.pulumi("up", "--yes", "--skip-preview", "--expect-no-changes")).status, 0);
+    t.is(await metal.cloud("up", "--yes", "--skip-policies", "--", "--expect-no-changes"), 0);
   },
 );
 

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
+import { scriptPath } from "../../../components/core/paths";
 
 /** What a lab could leave behind on the machine: everything that `destroy` has to take away. */
 export type Residue = Readonly<Record<string, readonly string[]>>;
@@ -8,6 +9,8 @@ const STATE = "/var/lib/openstack-ha";
 
 /** The state that `destroy` has to restore. It removes the labs' folder when that is empty, even if it was there before. */
 export function initialState(lab: string): Residue {
+  // A killed test leaves its lab, with the secrets of a seed that is lost.
+  run(scriptPath("lab/lab"), "destroy", lab);
   if (fs.existsSync(STATE) && fs.readdirSync(STATE).length === 0) fs.rmdirSync(STATE);
   return machineState(lab);
 }
