@@ -13,6 +13,7 @@ import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
 import { Secrets } from "./secrets";
 import { hasCompute } from "./services";
+import { useTimeFactor } from "./core/time";
 
 /** The options of docs/options.md. Secrets stay in the stack file, where Pulumi encrypts them. */
 export type OpenStackCloudArgs = CloudOptions;
@@ -133,6 +134,7 @@ function prepare(args?: OpenStackCloudArgs): { cloud: Cloud; state: State; guard
       );
     declared.add(run);
     const cloud = loadCloud(args);
+    useTimeFactor(cloud);
     const state = currentState();
     if (!hasEngine()) return { cloud, state };
     const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state);

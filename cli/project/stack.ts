@@ -13,12 +13,15 @@ import { emptyFile, type StackFile } from "../../components/config/stack-file";
 import { withoutLiterals } from "../../components/config/tree";
 import { namesOf, openStackFile, programArguments, rawOptions } from "./stack-file";
 import { ROOT } from "../../components/core/paths";
+import { useTimeFactor } from "../../components/core/time";
 
 /** A stack's options, as the commands see them. */
 
 /** The stack's configuration, by the same door as the program's. */
 export function stackCloud(stack: string): Cloud {
-  return parseSource(stackSource(stack), namesOf(stack));
+  const cloud = parseSource(stackSource(stack), namesOf(stack));
+  useTimeFactor(cloud);
+  return cloud;
 }
 
 /** The same while `tls.certificate` doesn't exist yet, and the name that it will have. */

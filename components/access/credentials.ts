@@ -8,6 +8,7 @@ import { quoted } from "../core/text";
 import { topologySvg } from "./topology";
 import { cloudFolder } from "../core/paths";
 import { type Outputs } from "../core/outputs";
+import { stretched } from "../core/time";
 
 const ONLY_OWNER = 0o600;
 const SSH_PORT = 22;
@@ -136,7 +137,7 @@ export function sshConfig(cloud: Cloud, folder: string): string {
   IdentitiesOnly yes
   UserKnownHostsFile "${folder}/known_hosts"
   StrictHostKeyChecking yes
-  ConnectTimeout 5
+  ConnectTimeout ${stretched(5)}
 `,
   ].join("\n");
 }

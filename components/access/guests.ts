@@ -4,6 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { eventually, Final, ignoring, type Json, type OpenStack, type Thing } from "./openstack";
 import { collect } from "../core/process";
+import { stretched } from "../core/time";
 
 /** Servers (VMs) for commands, tests and benches: a network with a router, floating addresses, volumes, and ssh into them. */
 
@@ -237,10 +238,12 @@ export class Guests {
       ...["-i", this.key, "-o", "IdentitiesOnly=yes", "-o", "BatchMode=yes"],
       // The server made its host key at boot, so it can't be known.
       ...["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"],
-      ...["-o", "LogLevel=ERROR", "-o", "ConnectTimeout=10"],
+      ...["-o", "LogLevel=ERROR", "-o", `ConnectTimeout=${stretched(10)}`],
       ...[`${USER}@${floating}`, command],
     ];
-    const { status, stdout, stderr } = await collect("ssh", args, { timeout: limitSeconds * 1000 });
+    const { status, stdout, stderr } = await collect("ssh", args, {
+      timeout: stretched(limitSeconds) * 1000,
+    });
     if (status !== 0)
       throw new Error(`ssh ${floating} ended with ${String(status)}: ${stderr.trim().slice(-300)}`);
     return stdout;

@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import { stretched } from "../core/time";
 
 /** A small client of the cloud's API, for the tools and benches: a token, the catalogue, and JSON over HTTP. */
 
@@ -58,7 +59,7 @@ export function tokenRequest({ user, password, project }: Omit<Login, "authUrl">
 /** @throws Error that says why there is no answer. That of `fetch` has only "fetch failed". */
 async function answer(url: string, options: RequestInit): Promise<Response> {
   try {
-    return await fetch(url, { ...options, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    return await fetch(url, { ...options, signal: AbortSignal.timeout(stretched(TIMEOUT_MS)) });
   } catch (error) {
     const { code, message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
     const what = `${new URL(url).origin} doesn't answer: ${message || code!}`;
@@ -185,7 +186,7 @@ export async function eventually<T>(
   look: () => Promise<T | undefined>,
   everyMs = 1000,
 ): Promise<T> {
-  const end = Date.now() + limitSeconds * 1000;
+  const end = Date.now() + stretched(limitSeconds) * 1000;
   let last = "nothing";
   for (;;) {
     try {
@@ -196,8 +197,8 @@ export async function eventually<T>(
       last = (error as Error).message;
     }
     if (Date.now() > end)
-      throw new Error(`expected ${what} within ${limitSeconds} s, got: ${last}`);
-    await setTimeout(everyMs);
+      throw new Error(`expected ${what} within ${stretched(limitSeconds)} s, got: ${last}`);
+    await setTimeout(stretched(everyMs));
   }
 }
 

@@ -5,6 +5,7 @@ import type { HostConfig } from "../config";
 import { collect } from "../core/process";
 import { quoted } from "../core/text";
 import { cloudFolder } from "../core/paths";
+import { stretched } from "../core/time";
 
 /** How the tools reach hosts, by ssh. */
 
@@ -90,7 +91,8 @@ export async function onHost(
     readonly limitSeconds: number;
   },
 ): Promise<string> {
-  const { input = "", good = [0], limitSeconds } = options;
+  const { input = "", good = [0] } = options;
+  const limitSeconds = stretched(options.limitSeconds);
   // sudo takes one command, and no `if`.
   const whole = host.ssh.user === "root" ? command : asRoot(host, `sh -c ${quoted(command)}`);
   const args = ["-F", sshConfig(stack), host.name, whole];

@@ -2,6 +2,7 @@ import type { PortName, Role } from "./cloud";
 import { readAddress, type Candidate, type PlacedHost, type Report } from "./rules";
 import { networkNames, portNames, type Settings } from "./schema";
 import { DNS_NAME } from "./primitives";
+import { hasOneController } from "./availability";
 
 /** The rules for existing servers. */
 
@@ -44,7 +45,7 @@ export function checkInventory(candidate: Candidate, report: Report, warn: Repor
   const told = new Set<string>();
   for (const port of portNames) reportLacking(port, candidate, whole, report);
   for (const host of hosts) {
-    checkReach(host, report);
+    checkReach(host, !hasOneController(candidate), report);
     checkPorts(host, settings.inventory, told, report);
     checkDisks(host, report);
   }
@@ -108,7 +109,11 @@ function refuseMachines({ settings, hosts }: Candidate, backend: string, report:
   }
 }
 
-function checkReach({ index, ssh, bmc, roles }: PlacedHost, report: Report): void {
+function checkReach(
+  { index, ssh, bmc, roles }: PlacedHost,
+  needsBmc: boolean,
+  report: Report,
+): void {
   if (ssh?.hostKey === undefined) {
     report(
       `hosts[${index}].ssh.hostKey`,
@@ -119,7 +124,7 @@ function checkReach({ index, ssh, bmc, roles }: PlacedHost, report: Report): voi
   if (ssh?.address !== undefined && !isName(ssh.address)) {
     readAddress(`hosts[${index}].ssh.address`, ssh.address, report);
   }
-  if (bmc === undefined && roles.includes("controller")) {
+  if (needsBmc && bmc === undefined && roles.includes("controller")) {
     report(
       `hosts[${index}].bmc`,
       "is missing, so the other controllers can't fence this one",

@@ -100,7 +100,7 @@ function checkPlaces(
     } else if (roles.includes("controller")) {
       const there = (at.get(place) ?? 0) + 1;
       at.set(place, there);
-      if (there === most + 1) {
+      if (controllers > 1 && there === most + 1) {
         report(
           `hosts[${index}].failureDomain`,
           `${there} of ${controllers} controllers are on ${place.name}. If it fails, no majority is left`,

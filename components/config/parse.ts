@@ -24,6 +24,7 @@ import { hasCompute } from "./inventory";
 import { isMap, valueAt } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
+import { withFewerCopies } from "./availability";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -55,7 +56,7 @@ export function resolveSource(
     );
   }
   const { current, former, issues } = splitFormer(given);
-  const raw = withLabDefaults(current);
+  const raw = withFewerCopies(withLabDefaults(current));
   const result = configSchema.safeParse(raw, { reportInput: true });
   issues.unshift(...(result.error?.issues ?? []));
   const rules = checkSemantics({ ...soundParts(raw), former, texts });

@@ -414,6 +414,20 @@ const libvirt = z
     storeDiskGiB: integer(4, 65536, 50).describe(
       "GiB of a storage host's Ceph disk, thin-provisioned. Default 50.",
     ),
+    aptSources: z
+      .array(
+        text(
+          /^deb +(?:\[[^\]\n]*\] +)?https?:\/\/[^\s@]+(?: +\S+)+$/,
+          "is not a line of apt's sources.list without a password",
+          "write one such as deb http://mirror.example.org/debian trixie main",
+        ),
+      )
+      .meta({
+        description:
+          "Package sources of new and replaced hosts, instead of those in the image. Default: the image's.",
+        examples: [["deb http://mirror.example.org/debian trixie main"]],
+      })
+      .default([]),
     nameservers: z
       .array(address)
       .describe("Name servers of the hosts, where a network has a gateway. Default none.")
@@ -514,6 +528,12 @@ export const configSchema = z.strictObject({
       "Where the hosts come from: `lab` creates containers on this machine, `libvirt` creates virtual machines, `inventory` uses bare metal. Default lab.",
     )
     .default("lab"),
+  highAvailability: flag(true).describe(
+    "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
+  ),
+  timeFactor: integer(1, 100, 1).describe(
+    "For slow hosts, such as emulated ones: steps, starts and requests may take so many times as long. A dead host is noticed as soon as without it. Default 1.",
+  ),
   networks: z
     .strictObject({
       management: network.describe("APIs, database, message bus, cluster traffic."),
@@ -560,7 +580,7 @@ export const configSchema = z.strictObject({
     .optional(),
   hosts: z.array(host).meta({
     description:
-      "The hosts: an odd number of controllers, at least three, and others with further roles.",
+      "The hosts: an odd number of controllers, at least three for high availability, and others with further roles.",
     examples: [[{ name: "ctl1", roles: ["controller"], id: 11 }]],
   }),
   lab: lab.prefault({}),

@@ -10,6 +10,7 @@ import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-
 import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
+import { checkSharedHosts, mustSurviveLoss } from "./availability";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -21,6 +22,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   const cidrs = checkNetworks(candidate, report);
   const duplicates = checkHosts(candidate, report);
   checkAddresses(candidate, cidrs, duplicates, report);
+  checkSharedHosts(candidate, report);
   checkControllers(candidate, report);
   checkRoles(candidate, report);
   checkDrained(candidate, report);
@@ -64,13 +66,6 @@ function checkHosts({ hosts, marks }: Candidate, report: Report): ReadonlySet<nu
     if (twice) {
       report(`hosts[${index}].roles`, `${twice} is listed twice`, "list each role once");
     }
-    if (roles.includes("controller") && roles.includes("compute")) {
-      report(
-        `hosts[${index}].roles`,
-        "a host can't be controller and compute host: servers (VMs) could take the memory that the controller needs",
-        "remove one of the roles",
-      );
-    }
   }
   return duplicates;
 }
@@ -79,17 +74,26 @@ function checkHosts({ hosts, marks }: Candidate, report: Report): ReadonlySet<nu
 const MOST_CONTROLLERS = 15;
 
 /** A majority must be left after the loss of any one controller, and of any one failure domain. */
-function checkControllers({ hosts, allHosts }: Candidate, report: Report): void {
+function checkControllers({ hosts, allHosts, settings }: Candidate, report: Report): void {
   if (!allHosts) {
     return;
   }
   const controllers = hosts.filter(({ roles }) => roles.includes("controller"));
   const count = controllers.length;
+  if (count < 3 && !mustSurviveLoss(settings)) {
+    if (count !== 1)
+      report(
+        "hosts",
+        `expected an odd number of hosts with the role controller, got ${count}`,
+        "give it to one host, or to three",
+      );
+    return;
+  }
   if (count < 3) {
     report(
       "hosts",
       `expected 3 or more hosts with the role controller, got ${count}`,
-      "give it to three hosts, so that a majority is left when one fails",
+      `give it to three hosts, so that a majority is left when one fails${count === 1 ? ". For a trial, set highAvailability to false" : ""}`,
     );
     return;
   }
@@ -135,7 +139,11 @@ function checkControllers({ hosts, allHosts }: Candidate, report: Report): void 
 /** A cloud that runs guests needs hosts for their packets and for their disks, and outlives the loss of one of each. */
 const LEAST = { network: 2, storage: 3 } as const;
 
-function checkRoles({ hosts, allHosts }: Candidate, report: Report): void {
+function leastHosts(settings: Candidate["settings"], role: keyof typeof LEAST): number {
+  return mustSurviveLoss(settings) ? LEAST[role] : 1;
+}
+
+function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): void {
   if (!allHosts) {
     return;
   }
@@ -153,12 +161,13 @@ function checkRoles({ hosts, allHosts }: Candidate, report: Report): void {
     );
     return;
   }
-  for (const [role, least] of Object.entries(LEAST) as [keyof typeof LEAST, number][]) {
+  for (const role of ["network", "storage"] as const) {
+    const least = leastHosts(settings, role);
     if (count(role) < least) {
       report(
         "hosts",
         `expected ${least} or more hosts with the role ${role}, got ${count(role)}`,
-        `give it to ${least} hosts. Controllers can have it, too`,
+        `give it to ${least === 1 ? "a host" : `${least} hosts`}. Controllers can have it, too`,
       );
     }
   }
@@ -201,11 +210,25 @@ function checkAbsent({ hosts }: Candidate, report: Report): void {
   }
 }
 
-function checkStore({ settings: { ceph }, hosts, allHosts }: Candidate, report: Report): void {
+function checkStore({ settings, hosts, allHosts }: Candidate, report: Report): void {
+  const { ceph } = settings;
   if (!ceph) {
     return;
   }
-  if (ceph.minReplicas >= ceph.replicas) {
+  if (!mustSurviveLoss(settings)) {
+    if (ceph.minReplicas > ceph.replicas)
+      report(
+        "ceph.minReplicas",
+        `${ceph.minReplicas} is more than ceph.replicas ${ceph.replicas}, so Ceph would take no write`,
+        `use ${ceph.replicas} or less`,
+      );
+  } else if (ceph.replicas === 1) {
+    report(
+      "ceph.replicas",
+      "a single copy is lost with its disk",
+      "use 3. For a trial, set highAvailability to false",
+    );
+  } else if (ceph.minReplicas >= ceph.replicas) {
     report(
       "ceph.minReplicas",
       `${ceph.minReplicas} is not less than ceph.replicas ${ceph.replicas}, so writes would stop when one host fails`,
@@ -213,8 +236,8 @@ function checkStore({ settings: { ceph }, hosts, allHosts }: Candidate, report: 
     );
   }
   const disks = hosts.filter(({ roles }) => roles.includes("storage")).length;
-  // checkRoles reports fewer than three.
-  if (allHosts && disks >= LEAST.storage && ceph.replicas > disks) {
+  // checkRoles reports too few.
+  if (allHosts && disks >= leastHosts(settings, "storage") && ceph.replicas > disks) {
     report(
       "ceph.replicas",
       `${ceph.replicas} copies need ${ceph.replicas} storage hosts, and there are ${disks}`,

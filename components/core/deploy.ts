@@ -100,12 +100,20 @@ export class Deployment {
 
   /** Stops a service that was removed, once no HAProxy sends requests to it. */
   private stop(entry: Service): Step[] {
-    const { journal, secrets: secretsFrom } = this.context;
+    const { cloud, journal, secrets: secretsFrom } = this.context;
     return presentHosts(hostsRunning(this.context, entry)).map(
       (host) =>
         new Step(
           `${entry.name}-stop-${host.name}`,
-          { ...stopContent(entry), host, journal, secretsFrom, service: entry.name, stage: "stop" },
+          {
+            ...stopContent(entry),
+            host,
+            journal,
+            secretsFrom,
+            service: entry.name,
+            stage: "stop",
+            timeFactor: cloud.timeFactor,
+          },
           {
             parent: this.component(entry),
             dependsOn: [...this.ready(host), ...this.onAll("haproxy.start")],
@@ -155,6 +163,7 @@ export class Deployment {
           stage,
           journal: this.context.journal,
           secretsFrom: this.context.secrets,
+          timeFactor: this.context.cloud.timeFactor,
           ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
         },
         {

@@ -37,6 +37,7 @@ export interface StepDocument {
     readonly host: string;
     /** Seconds. */
     readonly timeout?: number;
+    readonly timeFactor?: number;
     readonly configuration?: string;
   };
   readonly files?: Readonly<Record<string, FileSpec>>;
@@ -116,6 +117,8 @@ export interface DocumentArgs extends StepContent {
   readonly service: string;
   readonly stage: Stage;
   readonly secretsFrom: Pick<Secrets, "ref">;
+  /** Stretches its timeout, and the time limits in its script. Default 1. */
+  readonly timeFactor?: number;
   /** Digest of the steps whose files it reads: it runs again when they change, and restarts what has to. */
   readonly configuration?: string | undefined;
 }
@@ -153,6 +156,7 @@ export function stepDocument(args: DocumentArgs): string {
       stage: args.stage,
       host: args.host.name,
       timeout: timeoutOf(args),
+      ...((args.timeFactor ?? 1) > 1 ? { timeFactor: args.timeFactor } : {}),
       ...(args.configuration ? { configuration: args.configuration } : {}),
     },
     ...(args.directories ? { directories: args.directories } : {}),
@@ -171,8 +175,8 @@ export function stepDocument(args: DocumentArgs): string {
 }
 
 /** Seconds that the host gives a step. */
-export function timeoutOf(args: Pick<DocumentArgs, "stage" | "timeout">): number {
-  return args.timeout ?? DEFAULT_TIMEOUT[args.stage];
+export function timeoutOf(args: Pick<DocumentArgs, "stage" | "timeFactor" | "timeout">): number {
+  return (args.timeout ?? DEFAULT_TIMEOUT[args.stage]) * (args.timeFactor ?? 1);
 }
 
 /** Names of the secrets that files ask for. */

@@ -5,6 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { asRoot, type DocumentArgs, RUNNER, stepDocument, timeoutOf } from "./document";
 import { asRebuilt, type Host } from "../hosts/host";
 import type { Journal } from "./journal";
+import type { Cloud } from "../config";
 
 export * from "./document";
 
@@ -75,11 +76,13 @@ export function withMachine(
 }
 
 /** Settings of every SSH connection. */
-export const CONNECTION_DEFAULTS = {
+export function connectionDefaults({ timeFactor }: Pick<Cloud, "timeFactor">): {
+  dialErrorLimit: number;
+  perDialTimeout: number;
+} {
   // Two dials, each with enough time for a busy host. retryDroppedConnection decides on more.
-  dialErrorLimit: 1,
-  perDialTimeout: 10,
-} as const;
+  return { dialErrorLimit: 1, perDialTimeout: 10 * timeFactor };
+}
 
 const DROPPED =
   /EOF|connection reset|broken pipe|connection refused|i\/o timeout|no route to host|network is unreachable|remote command exited without exit status|deadline exceeded/i;

@@ -95,6 +95,7 @@ async function hostHealth(
       host,
       secretsFrom: secrets,
       timeout: TIMEOUT,
+      timeFactor: cloud.timeFactor,
     });
     return JSON.parse(document);
   });

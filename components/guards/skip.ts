@@ -1,3 +1,5 @@
+import { stretched } from "../core/time";
+
 /** Guards that an operator can leave out for one run: `OPENSTACK_HA_SKIP=precheck,health pulumi up`. */
 
 const VARIABLE = "OPENSTACK_HA_SKIP";
@@ -29,7 +31,7 @@ export function skipping(...guards: readonly (Skippable | false | undefined)[]):
 
 /** Seconds in which services may still start after the last step. */
 export function healthySeconds(): number {
-  const { OPENSTACK_HA_HEALTH_SECONDS: seconds = "180" } = process.env;
+  const { OPENSTACK_HA_HEALTH_SECONDS: seconds = String(stretched(180)) } = process.env;
   if (/^\d+$/.test(seconds)) return Number(seconds);
   throw new Error(
     `OPENSTACK_HA_HEALTH_SECONDS: expected a whole number, got ${seconds}. Fix: set one such as 600`,

@@ -5,9 +5,21 @@ import type { Host } from "./host";
 import { Inventory } from "./inventory";
 import { Lab } from "./lab";
 import { Libvirt } from "./libvirt";
+import { isOnlyController } from "../config/availability";
 
 /** The hosts of a cloud, from its backend. No other code depends on which one it is. */
 export function hosts(
+  cloud: Cloud,
+  secrets: Secrets,
+  options: pulumi.ComponentResourceOptions,
+): readonly Host[] {
+  // The only controller would have to fence itself.
+  return ofBackend(cloud, secrets, options).map(({ fencing, ...host }) =>
+    fencing && !isOnlyController(cloud, host) ? { ...host, fencing } : host,
+  );
+}
+
+function ofBackend(
   cloud: Cloud,
   secrets: Secrets,
   options: pulumi.ComponentResourceOptions,

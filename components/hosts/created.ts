@@ -1,7 +1,7 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { HostConfig, NetworkName } from "../config";
-import { CONNECTION_DEFAULTS } from "../core/step";
+import { connectionDefaults } from "../core/step";
 import type { BackendArgs } from "./host";
 
 /** What the backends share that create hosts: lab and libvirt. */
@@ -20,11 +20,11 @@ export const PROVIDER_NIC = "prv0";
 
 /** To a host that was created with keys of this stack. */
 export function connection(
-  { secrets }: BackendArgs,
+  { cloud, secrets }: BackendArgs,
   { name, ssh }: HostConfig,
 ): command.types.input.remote.ConnectionArgs {
   return {
-    ...CONNECTION_DEFAULTS,
+    ...connectionDefaults(cloud),
     host: ssh.address,
     user: ssh.user,
     privateKey: secrets.value("ssh-deployer"),

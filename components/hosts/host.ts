@@ -25,7 +25,7 @@ export interface Host extends HostConfig {
   readonly disks: readonly string[];
   /** Whether it can confine a guest's process by cgroups and namespaces of its own. */
   readonly confinesGuests: boolean;
-  /** How Pacemaker powers it off. Every controller has one. */
+  /** How Pacemaker powers it off. Undefined where nothing does. */
   readonly fencing?: Fencing;
   /** What has to exist before a step may run on it. */
   readonly up: readonly pulumi.Resource[];

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type HostConfig, type NetworkName, networkNames } from "../config";
-import { CONNECTION_DEFAULTS } from "../core/step";
+import { connectionDefaults } from "../core/step";
 import { bmcFencing } from "./fencing";
 import type { BackendArgs, Host } from "./host";
 
@@ -39,10 +39,12 @@ function connection({ cloud, secrets }: BackendArgs, { ssh }: HostConfig): Host[
   const privateKey = secrets.value("ssh-deployer");
   const { bastion } = cloud.inventory;
   return {
-    ...CONNECTION_DEFAULTS,
+    ...connectionDefaults(cloud),
     ...reached(ssh),
     privateKey,
-    ...(bastion ? { proxy: { ...CONNECTION_DEFAULTS, ...reached(bastion), privateKey } } : {}),
+    ...(bastion
+      ? { proxy: { ...connectionDefaults(cloud), ...reached(bastion), privateKey } }
+      : {}),
   };
 }
 

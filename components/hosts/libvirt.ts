@@ -269,13 +269,14 @@ export class Libvirt extends pulumi.ComponentResource {
 
   /** Secret, because it holds the host's SSH key. Anyone who can read the storage pool has the key, too. */
   private userData(host: HostConfig): pulumi.Output<string> {
-    const { secrets } = this.args;
+    const { cloud, secrets } = this.args;
     const key = `ssh-host-${host.name}` as const;
     return pulumi
       .all([secrets.value(key), secrets.publicKey(key), secrets.publicKey("ssh-deployer")])
       .apply(
         ([hostKey, hostPublicKey, deployer]) =>
           `#cloud-config\n${sortedJson({
+            ...aptConfig(cloud),
             disable_root: false,
             ssh_authorized_keys: [deployer],
             ssh_deletekeys: true,
@@ -285,6 +286,18 @@ export class Libvirt extends pulumi.ComponentResource {
           })}`,
       );
   }
+}
+
+/** For cloud-init. Debian's images have their sources in debian.sources, and ours in sources.list. */
+function aptConfig({ libvirt: { aptSources } }: Cloud): object {
+  if (aptSources.length === 0) return {};
+  return {
+    apt: { preserve_sources_list: true },
+    write_files: [
+      { path: "/etc/apt/sources.list", content: `${aptSources.join("\n")}\n` },
+      { path: "/etc/apt/sources.list.d/debian.sources", content: "" },
+    ],
+  };
 }
 
 /** The hypervisor that a host runs on. config/ has checked that there is one. */
@@ -497,9 +510,9 @@ export function imageEnvironment(): { readonly VM_SPEC: string } {
   return { VM_SPEC: sortedJson(imageSpec()) };
 }
 
-/** With what every host needs first, so that a host without a package source gets through its first steps. */
+/** With AppArmor, like the images of Debian. And with what every host needs first, so that a host without a package source gets through its first steps. */
 function imageSpec(): object {
-  return { suite: SUITE, packages: service("base").packages };
+  return { suite: SUITE, packages: ["apparmor", ...service("base").packages] };
 }
 
 function digest(text: string): string {

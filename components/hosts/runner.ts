@@ -98,8 +98,8 @@ export function runnerScript(): string {
     read("install.sh"),
     "want_packages jq python3",
     // The last sources the others.
-    ...["api.sh", "locks.sh", "packages.sh", "sql.sh", "units.sh", "lib.sh"].map((name) =>
-      here("644", `/usr/local/lib/openstack-ha/${name}`, name),
+    ...["api.sh", "locks.sh", "packages.sh", "sql.sh", "time.sh", "units.sh", "lib.sh"].map(
+      (name) => here("644", `/usr/local/lib/openstack-ha/${name}`, name),
     ),
     here("644", FREEZE, "freeze.py"),
     here("755", RUNNER, "step.py"),

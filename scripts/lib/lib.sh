@@ -4,6 +4,8 @@
 # One rule makes check mode, drift and idempotence the same code: a script first looks at what is there, and does what is
 # missing only through `change`, which in check mode notes it and does nothing.
 
+# shellcheck source=time.sh
+. "${BASH_SOURCE[0]%/*}/time.sh"
 # shellcheck source=api.sh
 . "${BASH_SOURCE[0]%/*}/api.sh"
 # shellcheck source=locks.sh
@@ -66,7 +68,7 @@ change() {
 # A check asks once. The pauses are 0.2 s, or ten times as long as the command takes, up to 5 s: in a lab 40 steps poll at once, on two
 # cores.
 wait_for() {
-  local seconds=$1 what=$2 end out started pause
+  local seconds=$(($1 * TIME_FACTOR)) what=$2 longest=$((5000000 * TIME_FACTOR)) end out started pause
   ! checking || seconds=0
   end=$((SECONDS + seconds))
   shift 2
@@ -74,7 +76,7 @@ wait_for() {
     ((SECONDS < end)) || fail "expected ${what} within ${seconds} s, got: ${out:-no answer to $*}"
     # Microseconds.
     pause=$((10 * (${EPOCHREALTIME/[.,]/} - started)))
-    pause=$((pause < 200000 ? 200000 : pause > 5000000 ? 5000000 : pause))
+    pause=$((pause < 200000 ? 200000 : pause > longest ? longest : pause))
     sleep "$((pause / 1000000)).$(printf %06d $((pause % 1000000)))"
   done
 }

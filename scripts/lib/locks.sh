@@ -4,7 +4,7 @@
 # that lost power does not block the others for long.
 
 # Longer than anything done under a lock: a bootstrap has 600 s.
-LOCK_SECONDS=630
+LOCK_SECONDS=$((630 * ${TIME_FACTOR:-1}))
 
 # with_restart_lock COMMAND...: only one controller restarts something at a time. Ceph's scripts define it for their hosts.
 with_restart_lock() { with_cluster_lock restart "$@"; }
@@ -79,7 +79,7 @@ take_lock() {
     # The runner reports this if the step's time ends first.
     lock_problem "$keeper" "$name" "${value% *}" >"$STEP_DIR/error"
     # Each try costs a process.
-    if ((SECONDS - started < 5)); then sleep 0.3; else sleep 2; fi
+    if ((SECONDS - started < 5)); then sleep 0.3; else sleep $((2 * ${TIME_FACTOR:-1})); fi
   done
   fail "$(lock_problem "$keeper" "$name" "${value% *}")"
 }

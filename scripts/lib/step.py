@@ -212,6 +212,7 @@ class Step:
         where = document["step"]
         self.service, self.stage, self.host = where["service"], where["stage"], where["host"]
         self.timeout = int(where.get("timeout", 300))
+        self.time_factor = int(where.get("timeFactor", 1))
         self.title = f"{self.service} {self.stage} on {self.host}"
         self.changes, self.differences, self.facts = [], [], []
         self.secrets = self.resolve_secrets(document.get("secrets", {}))
@@ -411,7 +412,7 @@ class Step:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
-                timeout=60,
+                timeout=60 * self.time_factor,
                 check=False,
             )
         except (OSError, subprocess.TimeoutExpired) as error:
@@ -466,6 +467,7 @@ class Step:
             "STEP_MODE": self.mode,
             "STEP_SERVICE": self.service,
             "STEP_HOST": self.host,
+            "TIME_FACTOR": str(self.time_factor),
         }
         shell = ["bash", "-c", f'set -euo pipefail; . {LIB}/lib.sh; . "$0"', script]
         # Into a file: a daemon that the script starts would hold a pipe open.

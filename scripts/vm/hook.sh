@@ -12,6 +12,8 @@ case $1 in
     ;;
   customize)
     rm -f "$root/usr/sbin/policy-rc.d"
+    # Only for the build: a host can lose power while it installs a package.
+    sed -i /force-unsafe-io/d "$root/etc/dpkg/dpkg.cfg.d/99mmdebstrap"
     (cd "$here/root" && find . -type f) | while read -r file; do
       install -D -m 644 "$here/root/$file" "$root/$file"
     done

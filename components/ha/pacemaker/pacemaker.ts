@@ -6,6 +6,7 @@ import type { Host } from "../../hosts/host";
 import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
 import { url } from "../../core/url";
+import { hasOneController } from "../../config/availability";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -171,7 +172,7 @@ function block(name: string, content: readonly string[], indent = "    "): strin
 function clusterOptions(cloud: Cloud): Record<string, string> {
   return {
     "cluster-recheck-interval": `${cloud.former["pacemaker.clusterRecheckSeconds"] ?? 60}s`,
-    "dc-deadtime": `${cloud.pacemaker.dcDeadtimeSeconds}s`,
+    "dc-deadtime": `${hasOneController(cloud) ? 1 : cloud.pacemaker.dcDeadtimeSeconds}s`,
     // On a busy host Pacemaker would start one thing at a time, and a failover is when a host is busy.
     "load-threshold": "400%",
     // What runs goes on. Fencing comes before any start elsewhere, so nothing ever runs twice; and after a short loss of the
@@ -180,7 +181,7 @@ function clusterOptions(cloud: Cloud): Record<string, string> {
     // A failed start counts as one failure of several, and is forgiven in time, instead of banning the host for good.
     "start-failure-is-fatal": "false",
     "stonith-action": cloud.pacemaker.stonithAction,
-    "stonith-enabled": "true",
+    "stonith-enabled": String(!hasOneController(cloud)),
     "stonith-timeout": "60s",
     // The controller sleeps a whole second if its own notes of a lost host are still under way when it asks for the plan
     // (do_pe_invoke_callback in controld_schedulerd.c). They take 60 to 100 ms, and 450 ms on a busy host.
@@ -197,7 +198,7 @@ function resourcesXml(
 ): string {
   return section("resources", [
     ...hosts.flatMap(({ name, fencing }) => (fencing ? [fenceDevice(name, fencing)] : [])),
-    silentDevice(cloud),
+    ...(hasOneController(cloud) ? [] : [silentDevice(cloud)]),
     virtualIp(cloud, "internal", "management", hosts),
     virtualIp(cloud, "public", "external", hosts),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.
@@ -215,6 +216,11 @@ ${primitive(
   </clone>`,
     galera(cloud),
   ]);
+}
+
+/** The controllers that have a fencing device. */
+function fenced(cloud: Cloud): Cloud["hosts"] {
+  return hasOneController(cloud) ? [] : hostsWith(cloud, "controller");
 }
 
 function fenceDevice(host: string, { agent, parameters }: Fencing): string {
@@ -246,7 +252,7 @@ function stonith(id: string, agent: string, parameters: Attributes): string {
 
 /** The <fencing-topology> section: the second level comes only after the first has failed. */
 function topologyXml(cloud: Cloud): string {
-  const levels = hostsWith(cloud, "controller").flatMap(({ name }) =>
+  const levels = fenced(cloud).flatMap(({ name }) =>
     [`fence-${name}`, SILENT].map(
       (device, i) =>
         `  <fencing-level id="fence-${name}-${i + 1}" target="${name}" index="${i + 1}" devices="${device}"/>`,
@@ -379,7 +385,7 @@ function constraintsXml(cloud: Cloud): string {
   const vips = ["internal", "public"];
   return section("constraints", [
     // A host must not be trusted to fence itself.
-    ...hostsWith(cloud, "controller").map(
+    ...fenced(cloud).map(
       (host) =>
         `  <rsc_location id="fence-${host.name}-elsewhere" rsc="fence-${host.name}" node="${host.name}" score="-INFINITY"/>`,
     ),
@@ -396,7 +402,7 @@ function constraintsXml(cloud: Cloud): string {
     ),
     // Both move when their host dies. Clients wait for the addresses; nobody waits for a device's monitor, and the
     // fencer uses a device wherever it is.
-    ...hostsWith(cloud, "controller").flatMap((host) =>
+    ...fenced(cloud).flatMap((host) =>
       vips.map(
         (vip) =>
           `  <rsc_order id="vip-${vip}-then-fence-${host.name}" first="vip-${vip}" then="fence-${host.name}" kind="Optional" symmetrical="false"/>`,

@@ -35,7 +35,7 @@ verify() {
     /<failure / && value("node") == host { problem("failed: " value("op_key")) }
     END {
       if (!clean) problem(host " is not a clean member")
-      for (i = 1; i <= all; i++) if (!("fence-" nodes[i] in running)) problem("fencing device of " nodes[i] " does not run")
+      for (i = 1; all > 1 && i <= all; i++) if (!("fence-" nodes[i] in running)) problem("fencing device of " nodes[i] " does not run")
       print problems ? problems : online " of " all " online" coordinator vips
       exit problems != ""
     }' <<<"$state"

@@ -4,13 +4,20 @@ import { type Check, scriptFile, type StepContent, withParams } from "../../core
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections, lines, secret, uuidFor } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
-import { keyringFile, startWithCeph } from "../../shared/ceph-client/ceph-client";
+import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
 import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
 import { url, vipUrl } from "../../core/url";
+import {
+  cephEnvironment,
+  cephKeyring,
+  confPath,
+  controlPlaneMiB,
+  OWN_FOLDER,
+} from "./beside-controller";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
@@ -102,6 +109,7 @@ export const novaCompute: Service = {
       files: [
         "/etc/ceph/ceph.client.cinder.keyring",
         CONF,
+        `${OWN_FOLDER}/*`,
         "/etc/systemd/system/nova-compute.service.d/*",
         MIGRATION_KEY,
         PROGRAM,
@@ -125,8 +133,8 @@ export const novaCompute: Service = {
   needs: ["ceph-client", "ovn-chassis", "nova", "neutron", "placement"],
   stages: {
     configure: {
-      content: ({ cloud, host }) => ({
-        files: novaComputeFiles(cloud, host),
+      content: (target) => ({
+        files: novaComputeFiles(target),
         directories: {
           ...configFolder("nova"),
           "/var/lib/nova/tmp": { owner: "nova", group: "nova", mode: "0750" },
@@ -147,10 +155,11 @@ export const novaCompute: Service = {
   },
 };
 
-function start({ cloud, host }: Target): StepContent {
+function start(target: Target): StepContent {
+  const { cloud, host } = target;
   return {
     ...withParams(check(cloud, host), {
-      files: Object.keys(novaComputeFiles(cloud, host)).filter(
+      files: Object.keys(novaComputeFiles(target)).filter(
         (file) => !WITHOUT_RESTART.includes(file),
       ),
       reason: DRAINED,
@@ -169,11 +178,12 @@ function drain({ cloud, host }: Target): StepContent {
   };
 }
 
-function novaComputeFiles(cloud: Cloud, host: Host): ServiceFiles {
+function novaComputeFiles(target: Target): ServiceFiles {
+  const { cloud, host } = target;
   return {
-    ...keyringFile("cinder", "nova"),
-    [CONF]: {
-      content: novaComputeConf(cloud, host),
+    ...cephKeyring(host),
+    [confPath(host)]: {
+      content: novaComputeConf(target),
       mode: "0640",
       group: "nova",
       options: NOVA_OPTIONS,
@@ -188,10 +198,11 @@ function novaComputeFiles(cloud: Cloud, host: Host): ServiceFiles {
     [dropInPath("nova-compute")]: {
       content: dropIn(
         "nova-compute",
-        `${PROGRAM} --config-file ${CONF} --log-file /var/log/nova/nova-compute.log`,
+        `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
         startWithCeph("vms"),
+        ...cephEnvironment(host),
       ),
     },
   };
@@ -256,7 +267,8 @@ const knownHosts = once((cloud: Cloud) =>
   ),
 );
 
-function novaComputeConf(cloud: Cloud, host: Pick<Host, "addresses">): IniSections {
+function novaComputeConf(target: Target): IniSections {
+  const { cloud, host } = target;
   const { management } = host.addresses;
   const common = commonSections(cloud, host);
   return {
@@ -267,7 +279,7 @@ function novaComputeConf(cloud: Cloud, host: Pick<Host, "addresses">): IniSectio
       instances_path: "/var/lib/nova/instances",
       // So that instance-ha sees in time that a host which it doesn't reach is alive.
       report_interval: 5,
-      reserved_host_memory_mb: cloud.nova.reservedHostMemoryMiB,
+      reserved_host_memory_mb: cloud.nova.reservedHostMemoryMiB + controlPlaneMiB(target),
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
     },

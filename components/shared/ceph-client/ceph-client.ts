@@ -110,6 +110,10 @@ function cephConf(cloud: Cloud): IniSections {
       osd_mon_report_interval: 1,
       osd_pool_default_min_size: ceph.minReplicas,
       osd_pool_default_size: ceph.replicas,
+      // The preview warns of a single copy. Ceph's own warning would fail `status` for ever.
+      ...(ceph.replicas === 1
+        ? { mon_allow_pool_size_one: true, mon_warn_on_pool_no_redundancy: false }
+        : {}),
       public_network: networks.storage.cidr,
     },
     // How long a server's write waits before it asks the monitors which OSDs are left.

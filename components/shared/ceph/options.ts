@@ -9,7 +9,9 @@ function powerOfTwo(count: number): number {
 
 const ceph = z
   .strictObject({
-    replicas: integer(2, 5, 3).describe("Copies of each object, each on another host. Default 3."),
+    replicas: integer(1, 5, 3).describe(
+      "Copies of each object, each on another host. Default 3. Without highAvailability, at most one for each storage host.",
+    ),
     minReplicas: integer(1, 4, 2).describe(
       "Copies that Ceph needs to accept a write (min_size). Default 2: one host can fail.",
     ),
