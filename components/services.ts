@@ -68,17 +68,18 @@ export function hasCompute(cloud: Pick<Cloud, "hosts">): boolean {
   return hostsWith(cloud, "compute").length > 0;
 }
 
+/** What decides which services a cloud has. */
+type Choice = Pick<Cloud, "hosts" | "services"> & Partial<Pick<Cloud, "instanceHa">>;
+
 /** The services that a cloud has. */
-export function servicesIn(cloud: Pick<Cloud, "hosts" | "services">): readonly Service[] {
+export function servicesIn(cloud: Choice): readonly Service[] {
   const compute = hasCompute(cloud);
-  const left: readonly string[] = optionalServices.filter((name) => !cloud.services.includes(name));
+  const left: string[] = optionalServices.filter((name) => !cloud.services.includes(name));
+  if (cloud.instanceHa?.enabled === false) left.push(instanceHa.name);
   return SERVICES.filter((each) => (compute || !each.needsCompute) && !left.includes(each.name));
 }
 
 /** The services that run on a host. */
-export function servicesOf(
-  cloud: Pick<Cloud, "hosts" | "services">,
-  host: Carrier,
-): readonly Service[] {
+export function servicesOf(cloud: Choice, host: Carrier): readonly Service[] {
   return servicesIn(cloud).filter((each) => runsOn(host, each));
 }

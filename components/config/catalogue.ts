@@ -5,6 +5,7 @@ import { options as cinder } from "../openstack/cinder/options";
 import { options as glance } from "../openstack/glance/options";
 import { options as heat } from "../openstack/heat/options";
 import { options as horizon } from "../openstack/horizon/options";
+import { options as instanceHa } from "../openstack/instance-ha/options";
 import { options as keystone } from "../openstack/keystone/options";
 import { options as neutronMetadata } from "../openstack/neutron-metadata/options";
 import { options as neutron } from "../openstack/neutron/options";
@@ -35,6 +36,7 @@ export const SERVICE_OPTIONS = {
   heat,
   horizon,
   "nova-compute": novaCompute,
+  "instance-ha": instanceHa,
   "neutron-metadata": neutronMetadata,
 };
 

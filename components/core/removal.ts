@@ -15,6 +15,6 @@ export function removedServices({ cloud, journal }: Pick<Context, "cloud" | "jou
   return SERVICES.filter((each) => !present.includes(each) && wasDeployed(each));
 }
 
-export function stopContent({ units = [] }: Service): StepContent {
-  return { params: { units }, script: "lib/stop-units.sh" };
+export function stopContent({ ownUnits = [], units = [] }: Service): StepContent {
+  return { params: { units: [...units, ...ownUnits] }, script: "lib/stop-units.sh" };
 }

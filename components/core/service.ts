@@ -170,6 +170,8 @@ export interface Service {
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];
+  /** Units that no package brings. Like `units`, they stop when the service is removed. */
+  readonly ownUnits?: readonly string[];
   /** Units that are never enabled: Pacemaker starts them, or nothing does. */
   readonly disabled?: readonly string[];
   /** Units that nothing may start, not even as another unit's dependency. */

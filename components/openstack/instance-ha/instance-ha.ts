@@ -29,6 +29,7 @@ export const instanceHa: Service = {
   health: "its unit runs",
   memoryMiB: 50,
   packages: ["fping", "python3-openstacksdk"],
+  ownUnits: [`${NAME}.service`],
   ports: [],
   impacts: [
     {
