@@ -1,12 +1,19 @@
 #!/usr/bin/python3
-"""Start Neutron's metadata agent, and refuse long requests.
+"""Start Neutron's metadata agent, so that a server (VM) can ask only as itself.
 
-The agent reads only the first 4096 bytes of a request. HAProxy adds the headers that say which server (VM) asks at the end: a long request
-pushed them out, and with headers of its own a server read the metadata of another.
+The agent reads only the first 4096 bytes of a request. HAProxy adds the headers that say which server asks at the end, where a long request
+would push them out. At its start, the agent replaces every proxy that runs with other rules.
 """
 
 from neutron.agent.ovn.metadata import driver
 from neutron.cmd.agents import ovn_metadata
 
-driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE += "    http-request deny if { req.hdrs,length gt 2500 } or { url,length gt 1000 }\n"
+# The agent reads "_" in a header's name as "-".
+GUARD = """
+    http-request deny deny_status 405 unless { method GET HEAD POST PUT }
+    http-request deny unless { req.hdrs,length le 2500 } { url,length le 1000 }
+    http-request del-header ^x[-_](forwarded|ovn)[-_] -m reg
+"""
+
+driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE = GUARD + driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE
 ovn_metadata.main()
