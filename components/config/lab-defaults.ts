@@ -17,6 +17,10 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "pacemaker.dcDeadtimeSeconds": 3,
   // Its machine may allow only 20,000 open files to a process, and a connection takes two.
   "haproxy.maxconn": 4000,
+  // Failovers are measured there, and it has no switch or disk that pauses.
+  "haproxy.interMs": 500,
+  "haproxy.fall": 2,
+  "timeouts.short": true,
   // All hosts share two cores, and requests at the same time would all be late.
   "keystone.threads": 1,
   // A login costs 0.02 s of CPU instead of 0.25 s.

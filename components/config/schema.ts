@@ -449,6 +449,14 @@ const lab = z
   })
   .describe("The lab on this machine; only for backend lab.");
 
+const timeouts = z
+  .strictObject({
+    short: flag(false).describe(
+      "Whether HAProxy, Galera, RabbitMQ, caches, gateways, TCP and the watchdog give up within seconds. A slow switch or disk then causes a failover. Default false.",
+    ),
+  })
+  .describe("Time limits that have no option of their own.");
+
 const workers = z
   .strictObject({
     apiProcesses: integer(1, 64, 2).describe(
@@ -588,6 +596,7 @@ export const configSchema = z.strictObject({
   libvirt: libvirt.prefault({}),
   ...serviceBlocks,
   workers: workers.prefault({}),
+  timeouts: timeouts.prefault({}),
   services: z
     .array(z.enum(optionalServices))
     .describe(

@@ -80,6 +80,8 @@ export interface Impact {
 export interface Watched {
   /** So long without an answer, or without CPU time. */
   readonly seconds: number;
+  /** One that uses CPU time gets at least so long. */
+  readonly busy_seconds?: number;
   readonly url?: string;
   /** Checks a daemon without a URL. It only has to end in time: its exit code doesn't count. */
   readonly command?: readonly string[];

@@ -1,4 +1,5 @@
 import { type Cloud, hostsWith } from "../config";
+import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
@@ -23,8 +24,8 @@ export function keystoneUrl(cloud: Cloud, vip: "internal" | "public"): string {
 }
 
 /** Seconds. A connection whose server died while it was opened would hang for ever. */
-export function databaseTimeout({ former }: Cloud): number {
-  return former["database.timeoutSeconds"] ?? 60;
+export function databaseTimeout({ former, timeFactor }: Cloud): number {
+  return former["database.timeoutSeconds"] ?? 60 * timeFactor;
 }
 
 /** A database behind the internal VIP, whose account has the service's name. */
@@ -50,8 +51,13 @@ export function databaseSection(cloud: Cloud, account: string, name = account): 
 }
 
 /** Seconds. */
-function cacheTimeout({ former }: Cloud): number {
-  return (former["memcached.socketTimeoutMs"] ?? 200) / 1000;
+function cacheTimeout(cloud: Cloud, which: "socket" | "tokenSocket"): number {
+  const formerMs = cloud.former["memcached.socketTimeoutMs"];
+  return formerMs === undefined ? timeoutsOf(cloud).cacheSeconds[which] : formerMs / 1000;
+}
+
+function cacheDeadRetry(cloud: Cloud): number {
+  return cloud.former["memcached.deadRetrySeconds"] ?? timeoutsOf(cloud).cacheSeconds.deadRetry;
 }
 
 export function cacheSection(cloud: Cloud): Section {
@@ -60,9 +66,9 @@ export function cacheSection(cloud: Cloud): Section {
     backend: "oslo_cache.memcache_pool",
     enabled: true,
     // After a short loss of the network all count as dead, and Keystone is several times slower without a cache.
-    memcache_dead_retry: cloud.former["memcached.deadRetrySeconds"] ?? 3,
+    memcache_dead_retry: cacheDeadRetry(cloud),
     memcache_servers: memcachedServers(cloud),
-    memcache_socket_timeout: cacheTimeout(cloud),
+    memcache_socket_timeout: cacheTimeout(cloud, "socket"),
   };
 }
 
@@ -85,9 +91,9 @@ export function authtokenSection(cloud: Cloud, account: string): Section {
   return {
     ...accountSection(cloud, account),
     interface: "internal",
-    memcache_pool_dead_retry: cloud.former["memcached.deadRetrySeconds"] ?? 3,
+    memcache_pool_dead_retry: cacheDeadRetry(cloud),
     // keystonemiddleware takes whole seconds.
-    memcache_pool_socket_timeout: Math.max(1, Math.round(cacheTimeout(cloud))),
+    memcache_pool_socket_timeout: Math.max(1, Math.round(cacheTimeout(cloud, "tokenSocket"))),
     memcached_servers: LOCAL_MEMCACHED,
     service_token_roles: "service",
     service_token_roles_required: true,
@@ -167,8 +173,8 @@ export function uwsgiIni(app: Uwsgi): string {
       "disable-logging = true",
       "enable-threads = true",
       `gid = ${app.account}`,
-      // A worker that hangs on a request is replaced after this many seconds. Attaching a volume can take minutes.
-      "harakiri = 600",
+      // A worker that hangs on a request is replaced after this many seconds.
+      `harakiri = ${REQUEST_SECONDS}`,
       "ignore-sigpipe = true",
       "ignore-write-errors = true",
       "lazy-apps = true",

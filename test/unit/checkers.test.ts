@@ -771,12 +771,12 @@ for (const place of HOSTS) {
         "/etc/mysql/mariadb.conf.d/90-openstack-ha.cnf",
       )!.content;
       const unit = filesOn(plan, host).get("/etc/systemd/system/galera-check.service")!.content;
-      const [, check, address, port] = /^ExecStart=(\S+) (\S+) (\d+)$/m.exec(unit)!;
+      const [, check, address, port] = /^ExecStart=(\S+ (\S+) (\d+) .*)$/m.exec(unit)!;
       const ask = `curl --silent --max-time 5 --write-out ' %{http_code}' http://${address!}:${port!}/`;
 
       // Detached, and without this command's output, which it would keep open.
       image.must(`install -d -o mysql /run/mysqld
-setsid setpriv --reuid mysql --clear-groups ${check!} ${address!} ${port!} </dev/null >/tmp/check.log 2>&1 &
+setsid setpriv --reuid mysql --clear-groups ${check!} </dev/null >/tmp/check.log 2>&1 &
 for i in {1..50}; do ${ask} >/dev/null && break; sleep 0.1; done`);
       t.regex(image.must(ask), /^no answer from the server: .*\n 503$/s);
 

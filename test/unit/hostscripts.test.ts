@@ -72,6 +72,7 @@ esac
       step: { service: "ovn", stage: "start", host: "ctl2" },
       params: {
         address: "10.0.0.12",
+        bfd_ms: 500,
         election_ms: 1000,
         files: [],
         members: ["10.0.0.11", "10.0.0.12", "10.0.0.13"],
@@ -115,6 +116,7 @@ esac
       step: { service: "ovn", stage: "start", host: "ctl2" },
       params: {
         address: "10.0.0.12",
+        bfd_ms: 500,
         election_ms: 10000,
         files: [],
         members: ["10.0.0.12"],
@@ -524,11 +526,20 @@ test("status names what is wrong with a host: a failed unit's cause, a full disk
     r.write("host/failed", failed);
     r.write("host/used", used);
     r.write("host/clock", clock);
-    return (await status(r, "base")).stdout;
+    return (await status(r, "base", { own_units: r.at("host/units") })).stdout;
   };
   t.regex(
     await reported("x.service loaded failed\n", "10%", "yes\nyes"),
     /x\.service failed: no such device/,
+  );
+  r.write("host/units", "ceph-osd@*.service\n");
+  const foreign = "smartmontools.service loaded failed\n";
+  const warned = await reported(foreign, "10%", "yes\nyes");
+  t.regex(warned, /"differences": \[\]/);
+  t.regex(warned, /warning: smartmontools\.service failed/);
+  t.regex(
+    await reported(`${foreign}ceph-osd@1.service loaded failed\n`, "10%", "yes\nyes"),
+    /ceph-osd@1\.service failed: no such device/,
   );
   t.regex(await reported("", "91%", "yes\nyes"), /\/ is 91% full/);
   t.regex(await reported("", "10%", "yes\nno"), /the clock is not synchronized/);

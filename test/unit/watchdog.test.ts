@@ -106,6 +106,27 @@ test("a server that hangs is killed, if another host's answers", async (t) => {
   t.is(peer.child.signalCode, null);
 });
 
+test("an API whose workers all wait in long requests is left alone, unless it stops", async (t) => {
+  const room = new Room(t);
+  const { child, url } = await server(room);
+  const { needs, looks } = room.counter();
+  room.watch({ api: { seconds: 2, busy_seconds: 600, url, needs, pid_file: room.pidFile(child) } });
+  await looks(5);
+  await fetch(`${url}600000`);
+  // Without busy_seconds it gets 18.
+  await looks(22);
+  t.is(child.signalCode, null);
+  child.kill("SIGSTOP");
+  t.true(await eventually("its end", 60, () => ended(child), 100));
+});
+
+test("a daemon that must stop is killed without waiting for its time limit", async (t) => {
+  const room = new Room(t);
+  const child = room.start("sleep", "600");
+  room.watch({ full: { seconds: 3600, kill_if: ["true"], pid_file: room.pidFile(child) } });
+  t.is(await room.report(), "full must stop: true; killed");
+});
+
 test("a busy server is left alone if it answers late, and killed if it never does", async (t) => {
   const room = new Room(t);
   const [late, never] = [await server(room), await server(room)];

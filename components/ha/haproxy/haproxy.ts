@@ -1,4 +1,5 @@
 import * as path from "node:path";
+import { timeoutsOf } from "../../config/timeouts";
 import type { Cloud, HostConfig } from "../../config";
 import type { Check } from "../../core/document";
 import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
@@ -99,6 +100,7 @@ function haproxyFiles({ cloud, services }: Target): ServiceFiles {
 /** haproxy.cfg: one `listen` section a frontend of the catalogue. */
 function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
   const { former, haproxy } = cloud;
+  const { databaseCheckSeconds, proxyConnectSeconds } = timeoutsOf(cloud);
   const sections = services.flatMap((service) =>
     (service.frontends ?? []).flatMap((frontend) => [
       listen(cloud, service, frontend),
@@ -125,10 +127,10 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
       "option dontlognull",
       "option redispatch 1",
       "retries 3",
-      `timeout check ${former["haproxy.checkTimeout"] ?? "3s"}`,
+      `timeout check ${former["haproxy.checkTimeout"] ?? `${databaseCheckSeconds}s`}`,
       `timeout client ${former["haproxy.clientTimeout"] ?? haproxy.serverTimeout}`,
-      // Short, so that a request meets the next server quickly.
-      `timeout connect ${former["haproxy.connectTimeout"] ?? "1s"}`,
+      // Then a request goes to the next server.
+      `timeout connect ${former["haproxy.connectTimeout"] ?? `${proxyConnectSeconds}s`}`,
       "timeout http-request 10s",
       "timeout queue 1m",
       `timeout server ${haproxy.serverTimeout}`,
@@ -165,7 +167,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
           "option httplog",
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
-          `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? "10s"}`,
+          `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? `${10 * cloud.timeFactor}s`}`,
           // If a server disconnects before it answers, repeat safe requests on another one.
           "http-request disable-l7-retry unless METH_GET",
           "retry-on conn-failure empty-response",

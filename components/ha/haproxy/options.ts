@@ -4,11 +4,11 @@ import type { ServiceOptions } from "../../config/service-options";
 
 const haproxy = z
   .strictObject({
-    interMs: integer(100, 60000, 500).describe(
-      "Milliseconds between two health checks of the database. Default 500. Other services are checked every 2 s.",
+    interMs: integer(100, 60000, 2000).describe(
+      "Milliseconds between two health checks of the database. Other services are checked every 2 s. Default 2000 (HAProxy's own).",
     ),
-    fall: integer(1, 10, 2).describe(
-      "Failed checks in a row after which HAProxy stops using a backend. Default 2.",
+    fall: integer(1, 10, 3).describe(
+      "Failed checks in a row after which HAProxy stops using a backend. Default 3 (HAProxy's own).",
     ),
     rise: integer(1, 10, 2).describe(
       "Good checks in a row after which HAProxy uses it again. Default 2.",

@@ -1,12 +1,15 @@
 # shellcheck shell=bash
-# base, verify: no unit has failed and the firewall is loaded; for status also: no disk is nearly full, and a time service that runs has
+# base, verify: no unit of the cloud has failed and the firewall is loaded; for status also: no disk is nearly full, and a time service that runs has
 # set the clock.
 
 verify() {
-  local unit
+  local unit foreign=()
   while read -r unit _; do
-    echo "$unit failed: $(unit_problem "$unit")"
-    return 1
+    if is_own_unit "$unit"; then
+      echo "$unit failed: $(unit_problem "$unit")"
+      return 1
+    fi
+    foreign+=("$unit")
   done < <(systemctl list-units --failed --plain --no-legend 2>/dev/null)
   nft list table inet openstack_ha >/dev/null 2>&1 || {
     echo "the firewall is not loaded. Fix: systemctl restart openstack-ha-firewall"
@@ -14,7 +17,19 @@ verify() {
   }
   # Nothing that a step has to wait for.
   if checking; then disk_and_clock || return 1; fi
-  echo "up $(($(ps -o etimes= -p 1) / 60)) min"
+  echo "up $(($(ps -o etimes= -p 1) / 60)) min${foreign[*]:+, warning: ${foreign[*]} failed}"
+}
+
+# Others may fail on a healthy host, as smartmontools does behind some RAID controllers. Until `up` has written the list, all count.
+is_own_unit() {
+  local list pattern
+  list=$(param own_units)
+  [[ -e $list ]] || return 0
+  while read -r pattern; do
+    # shellcheck disable=SC2053 # a pattern
+    [[ $1 != $pattern ]] || return 0
+  done <"$list"
+  return 1
 }
 
 disk_and_clock() {

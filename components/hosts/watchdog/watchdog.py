@@ -8,7 +8,8 @@ With a URL, a daemon hangs if it answers nothing for so long, though it has answ
 answers: otherwise what they all need is at fault. A `command` that asks the daemon is like a URL. Without either, it hangs if it uses
 no CPU time. One that doesn't answer but uses CPU time is busy, and gets PATIENCE times as long. So does one whose command `needs` doesn't
 end. Late answers count too. With a `pid_file`, only that process counts, not its unit. NAME@*.service is every instance. A daemon is
-killed at once if its command `kill_if` succeeds. The command `wake` makes an idle daemon use CPU time.
+killed at once if its command `kill_if` succeeds. The command `wake` makes an idle daemon use CPU time. A busy daemon gets at
+least `busy_seconds`.
 """
 
 import glob
@@ -27,6 +28,8 @@ from concurrent import futures
 # It is looked at so often before it counts as hanging. Looks are counted, not seconds: after a pause of the whole host all is quiet.
 LOOKS = 3
 PATIENCE = 6
+# Seconds between two runs of `kill_if`, at most.
+URGENT = 5
 SLICE = "/sys/fs/cgroup/system.slice"
 
 
@@ -71,9 +74,10 @@ def instances(name):
 
 
 class Daemon:
-    def __init__(self, name, seconds, url=None, command=None, needs=None, kill_if=None, wake=None, peers=(), pid_file=None):
+    def __init__(self, name, seconds, url=None, command=None, needs=None, kill_if=None, wake=None, peers=(), pid_file=None, busy_seconds=0):
         self.name, self.seconds, self.question, self.peers, self.pid_file = name, seconds, url or command, peers, pid_file
         self.needs, self.kill_if, self.wake = needs, kill_if, wake
+        self.busy_seconds = busy_seconds
         self.group = SLICE + (f"/{name}" if "@" not in name else f"/{template_slice(name)}/{name}")
 
     def run(self):
@@ -106,6 +110,14 @@ class Daemon:
             print(f"{self.name}: {error}; next try in {self.seconds / LOOKS:.0f} s", flush=True)
             return False
 
+    def sleep(self, until: float) -> None:
+        """Ends early if the daemon must stop."""
+        while self.kill_if and until - time.monotonic() > URGENT:
+            time.sleep(URGENT)
+            if succeeds(self.kill_if, URGENT):
+                return
+        time.sleep(max(0.0, until - time.monotonic()))
+
     def watch(self):
         pause = self.seconds / LOOKS
         known = before = None
@@ -118,7 +130,7 @@ class Daemon:
                 asked.add(pool.submit(answers, self.question, PATIENCE * self.seconds))
             woken = self.wake is None or succeeds(self.wake, pause, if_late=True)
             useful = self.needs is None or answers(self.needs, pause)
-            time.sleep(max(0.0, began + pause - time.monotonic()))
+            self.sleep(began + pause)
             ended, asked = futures.wait(asked, timeout=0)
             answered = any(each.result() for each in ended)
             try:
@@ -135,7 +147,7 @@ class Daemon:
                 known, silent = run, 0
                 continue
             silent += 1
-            if run != known or silent < LOOKS or idle < LOOKS and silent < PATIENCE * LOOKS:
+            if run != known or silent < LOOKS or idle < LOOKS and silent < max(PATIENCE * LOOKS, self.busy_seconds / pause):
                 continue
             if self.peers and not any(answers(peer, pause) for peer in self.peers):
                 continue

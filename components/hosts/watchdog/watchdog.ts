@@ -1,4 +1,5 @@
 import { sortedJson, scriptFile } from "../../core/document";
+import { REQUEST_SECONDS, timeoutsOf } from "../../config/timeouts";
 import { programUnit } from "../../core/render";
 import { type Service, type Target, type Watched } from "../../core/service";
 import { hostsRunning, runsOn } from "../../core/runs-on";
@@ -53,7 +54,7 @@ export const watchdog: Service = {
               "Restart daemons that hang",
               `${PROGRAM} ${DAEMONS}`,
               "Type=notify",
-              "WatchdogSec=60",
+              `WatchdogSec=${60 * target.cloud.timeFactor}`,
             ),
           },
         },
@@ -71,6 +72,9 @@ export const watchdog: Service = {
 
 /** The daemons of a host. */
 function watched({ cloud, host, services }: Target): Record<string, Watched> {
+  const { factor, leastSeconds } = timeoutsOf(cloud).watchdog;
+  const limit = (seconds: number): number =>
+    cloud.timeFactor * Math.max(leastSeconds, factor * seconds);
   const own = services.filter((service) => runsOn(host, service));
   return Object.fromEntries(
     own.flatMap((service) => {
@@ -81,6 +85,8 @@ function watched({ cloud, host, services }: Target): Record<string, Watched> {
           hostUrl(each.addresses.management, port, costlyCheck ? "/" : check);
         const how = {
           seconds: costlyCheck ? COSTLY : SILENT,
+          // All workers may be waiting in requests that are allowed to take long.
+          busy_seconds: cloud.timeFactor * (REQUEST_SECONDS + IDLE),
           url: url(host),
           peers: others.map(url),
         };
@@ -97,7 +103,10 @@ function watched({ cloud, host, services }: Target): Record<string, Watched> {
       // All clients wait for the HAProxy that has the VIP.
       const inTurn = service.mode === "active/active" && service.name !== "haproxy";
       const turn = inTurn ? peers.findIndex(({ name }) => name === host.name) % 3 : 0;
-      return all.map(([name, how]) => [name, { ...how, seconds: how.seconds + turn * TURN }]);
+      return all.map(([name, how]) => [
+        name,
+        { ...how, seconds: limit(how.seconds + turn * TURN) },
+      ]);
     }),
   );
 }

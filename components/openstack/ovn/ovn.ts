@@ -1,4 +1,5 @@
 import { type Cloud, hostsWith, otherControllers } from "../../config";
+import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines } from "../../core/render";
@@ -73,6 +74,7 @@ export const ovn: Service = {
       content: ({ cloud, host, peers }) => ({
         ...withParams(check(cloud, host), {
           address: host.addresses.management,
+          bfd_ms: timeoutsOf(cloud).bfdMs,
           election_ms: cloud.neutron.ovnElectionMs,
           files: Object.keys(ovnFiles(cloud, host)),
           members: peers.map(({ addresses }) => addresses.management),

@@ -77,9 +77,10 @@ for database in "nb OVN_Northbound" "sb OVN_Southbound"; do
     wait_for "$START_SECONDS" "the election timer of OVN's database $short at $election ms" set_election_timer "$short" "$name"
 done
 
-# Routers leave a gateway that is silent for three of these intervals. OVN's own interval is a second.
+# Routers leave a gateway that is silent for three of these intervals.
 northbound() {
   ovn-nbctl --no-leader-only --timeout 30 "$@" || fail "expected an answer from OVN's northbound database, got an error from ovn-nbctl. Fix: see the log"
 }
 bfd=$(northbound --if-exists get NB_Global . options:bfd-min-rx)
-[[ $bfd == '"500"' ]] || change "gateways are checked every 500 ms" northbound set NB_Global . options:bfd-min-rx=500
+interval=$(param bfd_ms)
+[[ $bfd == "\"$interval\"" ]] || change "gateways are checked every $interval ms" northbound set NB_Global . "options:bfd-min-rx=$interval"

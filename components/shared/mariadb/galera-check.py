@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Answer HTTP 200 while the local Galera node can take writes, 503 while it can't, with the reason in the body.
 
-Usage: galera-check.py ADDRESS PORT
+Usage: galera-check.py ADDRESS PORT SECONDS
 
 HAProxy asks this on every controller, from every controller, several times a second: one connection to the server is
 kept open, and an answer is used again for REUSE seconds. It logs in over the socket as the account it runs as (mysql).
@@ -16,8 +16,8 @@ import pymysql
 
 REUSE = 0.2
 # Seconds after which a server that does not answer counts as down. HAProxy then cuts all sessions, so a busy disk must not look like
-# that. HAProxy itself waits for 3 s.
-TIMEOUT = 2.5
+# that.
+TIMEOUT = float(sys.argv[3])
 QUERY = "SHOW STATUS WHERE variable_name IN ('wsrep_local_state', 'wsrep_ready', 'wsrep_local_state_comment')"
 
 

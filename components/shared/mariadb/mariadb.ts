@@ -1,4 +1,5 @@
 import { type Cloud, hostsWith } from "../../config";
+import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { type IniSections, programUnit, unitPath, URGENT } from "../../core/render";
@@ -116,7 +117,7 @@ function mariadbFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Ser
       content: mariadbConf(cloud, host),
       validate: ["mariadbd", "--defaults-file={}", "--help", "--verbose"],
     },
-    [unitPath("galera-check")]: { content: checkUnit(host) },
+    [unitPath("galera-check")]: { content: checkUnit(cloud, host) },
     "/usr/local/lib/openstack-ha/galera-check.py": {
       content: scriptFile("mariadb/galera-check.py"),
       mode: "0755",
@@ -179,23 +180,27 @@ function membershipTimes(cloud: Cloud): Record<string, string> {
       "evs.suspect_timeout": evs.suspectTimeout,
     };
   }
+  const seconds = timeoutsOf(cloud).galeraSeconds;
+  // As patient as Corosync: a switch that fails over must not stop the database.
+  const suspect = Math.max(seconds.suspect, cloud.corosync.token / 1000);
   return {
-    // In a lab, writes stop for 2.5 s when a member dies, and with Galera's own options for 6.2 s. A shorter inactive_timeout takes the
-    // rest out if a second member dies a second later.
-    "evs.inactive_check_period": "PT0.25S",
-    "evs.join_retrans_period": "PT0.25S",
-    "evs.keepalive_period": "PT0.5S",
-    // As patient as Corosync: a switch that fails over must not stop the database.
-    "evs.suspect_timeout": `PT${Math.max(1.5, cloud.corosync.token / 1000)}S`,
+    "evs.inactive_check_period": `PT${seconds.inactiveCheck}S`,
+    // Galera's own is 15 s, and must not be less than suspect_timeout. A shorter one takes the rest out if a second member dies.
+    ...(suspect > 15 ? { "evs.inactive_timeout": `PT${2 * suspect}S` } : {}),
+    "evs.join_retrans_period": `PT${seconds.joinRetransmit}S`,
+    "evs.keepalive_period": `PT${seconds.keepalive}S`,
+    "evs.suspect_timeout": `PT${suspect}S`,
   };
 }
 
-function checkUnit(host: Pick<Host, "addresses">): string {
+function checkUnit(cloud: Cloud, host: Pick<Host, "addresses">): string {
+  // So that HAProxy still gets the reason.
+  const seconds = timeoutsOf(cloud).databaseCheckSeconds - 0.5;
   return programUnit(
     "Health of the Galera node, over HTTP for HAProxy",
-    `/usr/local/lib/openstack-ha/galera-check.py ${host.addresses.management} ${CHECK_PORT}`,
+    `/usr/local/lib/openstack-ha/galera-check.py ${host.addresses.management} ${CHECK_PORT} ${seconds}`,
     "User=mysql",
-    // If the host dies during a check, HAProxy waits 3 s for the answer. So checks have to be short.
+    // If the host dies during a check, HAProxy waits for the answer. So checks have to be short.
     URGENT,
   );
 }

@@ -21,7 +21,7 @@ export const memcached: Service = {
   mode: "active/active",
   manager: "systemd",
   why: "a cache. APIs keep validated tokens in the one on their host. Other values are spread over all",
-  whenItDies: "clients skip it for 3 s at a time, and compute its values again",
+  whenItDies: "clients skip it for a while, and compute its values again",
   health: "answers `version`",
   memoryMiB: 50,
   packages: ["memcached"],
@@ -43,7 +43,7 @@ export const memcached: Service = {
     configure: {
       content: ({ cloud, host }) => ({
         files: {
-          // Clients skip it if it answers 0.2 s late, and a busy Keystone then has even more to do.
+          // Clients skip it if it answers late, and a busy Keystone then has even more to do.
           [dropInPath("memcached")]: { content: lines("[Service]", URGENT) },
           "/etc/memcached.conf": {
             content: lines(

@@ -1,4 +1,5 @@
 import { type Cloud, hostsWith } from "../../config";
+import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, MANAGED, secret } from "../../core/render";
@@ -105,8 +106,8 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
     "disk_free_limit.absolute": diskLimit === undefined ? "0" : `${diskLimit}MiB`,
     "listeners.tcp.1": `${host.addresses.management}:5672`,
-    // Milliseconds between two looks for dead members (RabbitMQ's own: 5000). Until one is found, its queues have no leader.
-    "raft.adaptive_failure_detector.poll_interval": "1000",
+    // Milliseconds between two looks for dead members. Until one is found, its queues have no leader.
+    "raft.adaptive_failure_detector.poll_interval": String(timeoutsOf(cloud).rabbitPollMs),
     "vm_memory_high_watermark.absolute": `${cloud.rabbitmq.memoryHighWatermarkMiB}MiB`,
   };
   members.forEach((each, i) => {

@@ -104,6 +104,7 @@ export const five: SnapshotCloud = {
       fernet: { version: 7, maxActiveKeys: 4 },
       passwordHashRounds: 10,
     },
+    timeouts: { short: false },
     workers: { apiProcesses: 3, apiThreads: 6, rpc: 2 },
     ceph: {
       replicas: 4,

@@ -1,0 +1,35 @@
+import test from "ava";
+import { readStackFile } from "../fixtures/config/fixtures";
+import { planOf } from "./support/plan";
+import { filesOn } from "./support/rendered";
+
+const SYSCTL = "/etc/sysctl.d/90-openstack-ha.conf";
+const WATCHDOG = "/etc/openstack-ha/watchdog.json";
+
+// prettier-ignore
+const LIMITS = [
+  // Host, file, the number's place, its value on servers and in the lab.
+  ["ctl1", SYSCTL, /tcp_retries2 = (\d+)/, 6, 4],
+  ["cmp1", SYSCTL, /tcp_retries2 = (\d+)/, 8, 4],
+  ["ctl1", "/etc/haproxy/haproxy.cfg", /inter (\d+)ms fall/, 2000, 500],
+  ["ctl1", "/etc/haproxy/haproxy.cfg", /timeout connect (\d+)s/, 5, 1],
+  ["ctl1", "/etc/mysql/mariadb.conf.d/90-openstack-ha.cnf", /suspect_timeout=PT([\d.]+)S/, 5, 1.5],
+  ["ctl1", "/etc/rabbitmq/rabbitmq.conf", /poll_interval = (\d+)/, 5000, 1000],
+  ["ctl1", "/etc/keystone/keystone.conf", /memcache_socket_timeout = (\S+)/, 1, 0.2],
+  ["ctl1", WATCHDOG, /"haproxy.service": {\s*"seconds": ([\d.]+)/, 10, 1.5],
+  ["ctl1", WATCHDOG, /"nova-api.service": {\s*"busy_seconds": (\d+)/, 660, 660],
+] as const;
+
+for (const [stack, column] of [
+  ["production.example", 3],
+  ["dev", 4],
+] as const) {
+  test.serial(`the stack ${stack} has the time limits of its backend`, async (t) => {
+    const plan = await planOf(readStackFile(`Pulumi.${stack}.yaml`), { stack: "limits" });
+    for (const row of LIMITS) {
+      const [host, file, place] = row;
+      const found = place.exec(filesOn(plan, host).get(file)!.content)?.[1];
+      t.is(Number(found), row[column], `${host} ${file} ${place.source}`);
+    }
+  });
+}
