@@ -6,6 +6,15 @@ import { filesOn } from "./support/rendered";
 const SYSCTL = "/etc/sysctl.d/90-openstack-ha.conf";
 const WATCHDOG = "/etc/openstack-ha/watchdog.json";
 
+const HOSTS = [
+  ...[1, 2, 3].map((n) => ({
+    name: `ctl${n}`,
+    id: 10 + n,
+    roles: ["controller", "network", "storage"],
+  })),
+  { name: "cmp1", id: 21, roles: ["compute"] },
+];
+
 // prettier-ignore
 const LIMITS = [
   // Host, file, the number's place, its value on servers and in the lab.
@@ -21,11 +30,14 @@ const LIMITS = [
 ] as const;
 
 for (const [stack, column] of [
-  ["production.example", 3],
+  ["libvirt", 3],
   ["dev", 4],
 ] as const) {
   test.serial(`the stack ${stack} has the time limits of its backend`, async (t) => {
-    const plan = await planOf(readStackFile(`Pulumi.${stack}.yaml`), { stack: "limits" });
+    const plan = await planOf(
+      { ...readStackFile(`Pulumi.${stack}.yaml`), hosts: HOSTS },
+      { stack },
+    );
     for (const row of LIMITS) {
       const [host, file, place] = row;
       const found = place.exec(filesOn(plan, host).get(file)!.content)?.[1];
