@@ -17,7 +17,7 @@ const UNITS: Readonly<Record<string, readonly string[]>> = {
   "instance-ha": ["openstack-ha-instances"],
   "neutron-metadata": ["neutron-ovn-metadata-agent"],
   "ovn-chassis": ["ovn-controller"],
-  pacemaker: ["pacemaker", "corosync", "openstack-ha-external"],
+  pacemaker: ["pacemaker", "corosync", "sbd", "openstack-ha-external"],
   watchdog: ["openstack-ha-watchdog"],
 };
 

@@ -45,7 +45,7 @@ export function checkInventory(candidate: Candidate, report: Report, warn: Repor
   const told = new Set<string>();
   for (const port of portNames) reportLacking(port, candidate, whole, report);
   for (const host of hosts) {
-    checkReach(host, !hasOneController(candidate), report);
+    checkReach(host, !hasOneController(candidate) && settings.fencing?.method === "power", report);
     checkPorts(host, settings.inventory, told, report);
     checkDisks(host, report);
   }
@@ -128,7 +128,7 @@ function checkReach(
     report(
       `hosts[${index}].bmc`,
       "is missing, so the other controllers can't fence this one",
-      "add its BMC, such as { address: 10.77.9.11 }",
+      "add its BMC, such as { address: 10.77.9.11 }, or set fencing.method to sbd",
     );
   }
   if (bmc !== undefined && !isName(bmc.address)) {

@@ -15,6 +15,14 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "galera.joinTimeoutSeconds": 300,
   // Its hosts boot together.
   "pacemaker.dcDeadtimeSeconds": 3,
+  // Failovers are measured there.
+  "pacemaker.systemdSeconds": 20,
+  // Its BMCs answer and switch at once.
+  "fencing.answerSeconds": 3,
+  "fencing.powerSeconds": 15,
+  "fencing.powerWaitSeconds": 0,
+  // No switch fails over there.
+  "fencing.silenceSeconds": 1,
   // Its machine may allow only 20,000 open files to a process, and a connection takes two.
   "haproxy.maxconn": 4000,
   // Failovers are measured there, and it has no switch or disk that pauses.

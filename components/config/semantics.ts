@@ -1,6 +1,7 @@
 import { checkAddresses, checkNetworks } from "./addresses";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
+import { checkFencing } from "./fencing";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
@@ -29,6 +30,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkAbsent(candidate, report);
   checkInventory(candidate, report, warn);
   checkLibvirt(candidate, report);
+  checkFencing(candidate, report);
   checkStore(candidate, report);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
   checkConnections(candidate, report, warn);

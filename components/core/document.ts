@@ -86,8 +86,8 @@ export interface StepContent {
   readonly params?: Readonly<Record<string, Parameter>>;
   /** Secrets that the script reads; those that files name are added. */
   readonly secrets?: readonly string[];
-  /** Such as `nova/start.sh`, for what is not a file. */
-  readonly script?: string;
+  /** Such as `nova/start.sh`, for what is not a file. Several are joined. */
+  readonly script?: string | readonly string[];
   /** The service's check, for the script to end with; status and drift use it too. */
   readonly verify?: string | undefined;
   /** Seconds that the host gives it. Default 1800 to install, 600 to bootstrap, 1200 to start, 300 for the rest. */
@@ -220,8 +220,9 @@ export function readScript(name: string): string {
   return scriptFile(name).replace(/^(#.*\n)+\n*/, "");
 }
 
-function scriptText(...names: (string | undefined)[]): string {
+function scriptText(...names: StepContent["script"][]): string {
   return names
+    .flat()
     .filter((name) => name !== undefined)
     .map(readScript)
     .join("\n");

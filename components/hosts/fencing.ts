@@ -1,4 +1,4 @@
-import type { Bmc, Hypervisor } from "../config";
+import type { Bmc, Cloud, Hypervisor } from "../config";
 import { bmcSecret } from "../config/secret-names";
 import { lines, secret } from "../core/render";
 import { type Files, scriptFile } from "../core/document";
@@ -7,6 +7,8 @@ import { type Files, scriptFile } from "../core/document";
 export interface Fencing {
   /** Name of the agent, such as `fence_ipmilan`. */
   readonly agent: string;
+  /** Of the BMC or hypervisor. */
+  readonly address: string;
   readonly parameters: Readonly<Record<string, string | number>>;
   /** No secret is among the parameters: they are in files. */
   readonly files: Files;
@@ -16,15 +18,43 @@ export interface Fencing {
 const IPMITOOL = "/usr/local/lib/openstack-ha/ipmitool";
 const BMC_PASSWORD = "/etc/openstack-ha/bmc-password";
 const REDFISH_AGENT = "fence_redfish_timeout";
+const VIRSH_AGENT = "fence_virsh_strict";
+
+type Timing = Pick<Cloud, "fencing" | "timeFactor">;
+
+export function answerSeconds({ fencing, timeFactor }: Timing): number {
+  return fencing.answerSeconds * timeFactor;
+}
+
+/** Until ipmitool sends a packet again. */
+export function resendSeconds(cloud: Timing): number {
+  return Math.ceil(answerSeconds(cloud) / 10);
+}
+
+/** For a whole run of an agent: its requests, one power off and two tries to power on. Or for the silence. */
+export function fencingSeconds(cloud: Timing): number {
+  const { powerSeconds, powerWaitSeconds, silenceSeconds } = cloud.fencing;
+  const cycle = 3 * (powerSeconds * cloud.timeFactor + powerWaitSeconds);
+  return 5 * answerSeconds(cloud) + Math.max(cycle, 2 * silenceSeconds);
+}
 
 /**
- * Pacemaker's agents wait for ever for a power state that doesn't come. With these, they fail after 15 s, and ask twice to switch a host on:
+ * Pacemaker's agents wait for ever for a power state that doesn't come. With these they give up, and ask twice to switch a host on:
  * a BMC ignores that while it is busy.
  */
-const LIMITS = { disable_timeout: 0, power_timeout: 15, retry_on: 2 };
+function limits({ fencing, timeFactor }: Timing): Fencing["parameters"] {
+  return { disable_timeout: 0, power_timeout: fencing.powerSeconds * timeFactor, retry_on: 2 };
+}
+
+function wrapper(cloud: Timing, name: string): string {
+  return scriptFile(`pacemaker/${name}`).replace(
+    /(?<=^ANSWER_SECONDS ?= ?)\d+/m,
+    String(answerSeconds(cloud)),
+  );
+}
 
 /** Through the host's BMC. One that has another password than all others has its files to itself. */
-export function bmcFencing(host: string, bmc: Bmc): Fencing {
+export function bmcFencing(cloud: Timing, host: string, bmc: Bmc): Fencing {
   const own = bmc.ownPassword ? `-${host}` : "";
   const password = `${BMC_PASSWORD}${own}`;
   const files = {
@@ -36,8 +66,9 @@ export function bmcFencing(host: string, bmc: Bmc): Fencing {
   if (bmc.protocol === "redfish") {
     return {
       agent: REDFISH_AGENT,
+      address: bmc.address,
       parameters: {
-        ...LIMITS,
+        ...limits(cloud),
         ip: bmc.address,
         ipport: bmc.port,
         password_script: `cat ${password}`,
@@ -49,7 +80,7 @@ export function bmcFencing(host: string, bmc: Bmc): Fencing {
       files: {
         ...files,
         [`/usr/sbin/${REDFISH_AGENT}`]: {
-          content: scriptFile(`pacemaker/${REDFISH_AGENT}`),
+          content: wrapper(cloud, REDFISH_AGENT),
           mode: "0755",
         },
       },
@@ -57,24 +88,23 @@ export function bmcFencing(host: string, bmc: Bmc): Fencing {
   }
   return {
     agent: "fence_ipmilan",
+    address: bmc.address,
     parameters: {
-      ...LIMITS,
+      ...limits(cloud),
       // Without a cipher each call waits 10 s for the list of ciphers.
       cipher: bmc.cipher,
       ip: bmc.address,
       ipmitool_path: `${IPMITOOL}${own}`,
-      // Seconds until a packet is sent again.
-      ipmitool_timeout: 1,
+      ipmitool_timeout: resendSeconds(cloud),
       ipport: bmc.port,
       lanplus: 1,
-      // The BMC's own status says when power is off: no blind wait before asking it.
-      power_wait: 0,
+      power_wait: cloud.fencing.powerWaitSeconds,
       username: bmc.user,
     },
     files: {
       ...files,
       [`${IPMITOOL}${own}`]: {
-        content: scriptFile("pacemaker/ipmitool").replace(BMC_PASSWORD, password),
+        content: wrapper(cloud, "ipmitool").replace(BMC_PASSWORD, password),
         mode: "0755",
       },
     },
@@ -85,24 +115,30 @@ const FENCE_KEY = "/etc/openstack-ha/fence-key";
 const KNOWN_HYPERVISORS = "/etc/openstack-ha/fence-known-hosts";
 
 /** By the hypervisor that the host stands on: the agent logs in there and runs virsh. */
-export function virshFencing({ fence }: Hypervisor, domain: string): Fencing {
+export function virshFencing(cloud: Timing, { fence }: Hypervisor, domain: string): Fencing {
   const known = `${KNOWN_HYPERVISORS}-${fence.address}`;
   return {
-    agent: "fence_virsh",
+    agent: VIRSH_AGENT,
+    address: fence.address,
     parameters: {
+      ...limits(cloud),
       identity_file: FENCE_KEY,
       ip: fence.address,
       ipport: fence.port,
-      // A host that was removed on its hypervisor is off for good.
-      missing_as_off: 1,
+      login_timeout: answerSeconds(cloud),
       plug: domain,
       power_wait: 0,
+      shell_timeout: answerSeconds(cloud),
       // This replaces the agent's default, so it has to repeat it. Without a known host key, the agent accepts any.
       ssh_options: `${fence.hostKey === undefined ? "" : `-o UserKnownHostsFile=${known} -o StrictHostKeyChecking=yes `}${AGENT_SHELL}`,
       username: fence.user,
       ...(fence.user === "root" ? {} : { sudo: 1 }),
     },
     files: {
+      [`/usr/sbin/${VIRSH_AGENT}`]: {
+        content: scriptFile(`pacemaker/${VIRSH_AGENT}`),
+        mode: "0755",
+      },
       [FENCE_KEY]: { content: secret("libvirt-fence"), mode: "0400" },
       ...(fence.hostKey === undefined
         ? {}

@@ -23,7 +23,7 @@ export class Inventory extends pulumi.ComponentResource {
       // `destroy` leaves the servers and everything on them as they are.
       machine: this,
       connection: connection(args, host),
-      ...(host.bmc ? { fencing: bmcFencing(host.name, host.bmc) } : {}),
+      ...(host.bmc ? { fencing: bmcFencing(args.cloud, host.name, host.bmc) } : {}),
     }));
     this.registerOutputs({});
   }

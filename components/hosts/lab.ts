@@ -57,7 +57,7 @@ export class Lab extends pulumi.ComponentResource {
         up: [container],
         machine: container,
         connection: connection(args, host),
-        ...(host.bmc ? { fencing: bmcFencing(host.name, host.bmc) } : {}),
+        ...(host.bmc ? { fencing: bmcFencing(cloud, host.name, host.bmc) } : {}),
       };
     });
     this.registerOutputs({});

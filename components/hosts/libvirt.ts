@@ -263,7 +263,7 @@ export class Libvirt extends pulumi.ComponentResource {
       up: [boot],
       machine: domain,
       connection: access,
-      fencing: virshFencing(hypervisor, spec.domain),
+      fencing: virshFencing(cloud, hypervisor, spec.domain),
     };
   }
 

@@ -257,6 +257,8 @@ function clusterEvents({ after, before, op }: Change): Effect[] {
 
 function clusterEvent(id: string, from: string, to: string | undefined): Omit<Effect, "what"> {
   const apiCallsMayFail = true;
+  if (to === undefined && id.startsWith("fence-"))
+    return { how: "is stopped and removed", notice: "nobody" };
   if (to === undefined) {
     const notice = "everyone who uses it";
     return { how: "is stopped and removed", notice, apiCallsMayFail, loses: "itself" };

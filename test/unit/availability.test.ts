@@ -87,7 +87,8 @@ for (const { name, options, stack } of clouds) {
       for (const vip of ["vip-internal", "vip-public"])
         t.regex(constraints, new RegExp(`rsc="${vip}" with-rsc="haproxy-clone" score="INFINITY"`));
       const primitives = resources.match(/<primitive [^]*?<\/primitive>/g)!;
-      for (const each of primitives)
+      // The health check queries the fencing devices.
+      for (const each of primitives.filter((text) => !text.includes('class="stonith"')))
         t.regex(each, /name="monitor" interval="\d+m?s" timeout="\d+s"/);
     },
   );

@@ -599,7 +599,7 @@ function bootstrap({ plan, host }: Subject): Document {
     ({ document: { step } }) =>
       step.service === "pacemaker" && step.stage === "bootstrap" && step.host === host,
   )!;
-  const script = `export CIB_file=/tmp/cib.xml\nverified() { :; }\n${document.script!}`;
+  const script = `export CIB_file=/tmp/cib.xml\nverified() { :; }\nwait_for() { :; }\n${document.script!}`;
   return { ...document, script };
 }
 

@@ -757,7 +757,7 @@ test("a host that answers on one of its networks doesn't count as off, a silent 
   const request = "action=reboot\nnodename=ctl1\nplug=10.0.0.11,10.0.2.11\n";
   const refused = fence(request);
   t.is(refused.status, 1);
-  t.regex(refused.stderr, /got an answer from 10\.0\.2\.11\. The host is not off/);
+  t.regex(refused.stderr, /got an answer from 10\.0\.2\.11\. The host may still run/);
   r.write("host/answering", "");
   t.is(fence(request).status, 0);
 });

@@ -554,6 +554,8 @@ const WITHOUT_EFFECT = [
   "networks.external.vlan",
   "hosts[1].failureDomain",
   "secretVersions.libvirt-fence",
+  "fencing.watchdogDevice",
+  "fencing.watchdogSeconds",
   // For people's own files.
   "tls.authority",
 ];

@@ -67,7 +67,15 @@ test("the cloud of five sets every option there is, and none to its default", (t
   // The rest is about what a stack is, or is secret; another backend's options are not the lab's.
   t.deepEqual(
     same.filter((option) => !/^(?:inventory|libvirt)\./.test(option)),
-    ["backend", "instanceHa.enabled", "seed", "sshPrivateKey", "tlsPrivateKey", "secrets"],
+    [
+      "backend",
+      "fencing.method",
+      "instanceHa.enabled",
+      "seed",
+      "sshPrivateKey",
+      "tlsPrivateKey",
+      "secrets",
+    ],
   );
 });
 

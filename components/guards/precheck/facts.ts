@@ -84,6 +84,8 @@ export interface HostFacts {
   readonly leftovers: readonly { readonly what: string; readonly path: string }[];
   readonly dmi: Readonly<Record<string, string>>;
   readonly pings: readonly Ping[];
+  /** Where SBD is chosen. */
+  readonly watchdog?: { readonly driver: string; readonly problem: string };
 }
 
 /** A host that could not be asked. */
@@ -171,6 +173,9 @@ export function parseFacts(text: string, arrived: number): HostFacts {
       rows("dmi").map((line) => [line.split(" ")[0]!, line.split(" ").slice(1).join(" ").trim()]),
     ),
     pings: rows("pings").map(ping),
+    ...(sections.has("watchdog")
+      ? { watchdog: { driver: first("watchdog"), problem: first("watchdog-problem") } }
+      : {}),
   };
 }
 

@@ -22,6 +22,8 @@ import {
   parseRefusal,
   type Unreached,
 } from "./facts";
+import { needsWatchdog, watchdogScript } from "./watchdog";
+import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { redfishUrl } from "../../core/url";
 
 /** Asks all hosts and BMCs at once, and changes nothing on them. */
@@ -65,7 +67,10 @@ async function hostFacts(
 ): Promise<HostFacts | Unreached> {
   const ssh = ["ssh", "-F", config, "-o", "BatchMode=yes", host.name, asRoot(host, "bash -s")];
   try {
-    const done = await run(ssh, `${wanted(cloud, host)}${scriptFile("base/precheck.sh")}`);
+    const done = await run(
+      ssh,
+      `${wanted(cloud, host)}${scriptFile("base/precheck.sh")}${watchdogScript(cloud, host)}`,
+    );
     if (done.status !== 0) return parseRefusal(done.stderr, done.status);
     return parseFacts(done.stdout, done.firstOutput);
   } catch (error) {
@@ -94,6 +99,7 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
     ? cloud.hosts.flatMap(({ bmc }) => bmc?.address ?? [])
     : [];
   const packages = servicesOf(cloud, host).flatMap((entry) => entry.packages);
+  if (needsWatchdog(cloud, host)) packages.push("sbd");
   return [
     array("PEERS", peers),
     array("VIPS", vips),
@@ -113,7 +119,7 @@ function array(name: string, values: readonly string[]): string {
 
 // ---- Management controllers -------------------------------------------------------------------------------------
 
-/** From here; where a bastion is in between, or the program is missing, from a host that has it. */
+/** With the time limits of fencing, and from a controller if one has the program. Otherwise from here. */
 async function bmcFacts(
   cloud: Cloud,
   hosts: Facts["hosts"],
@@ -130,7 +136,7 @@ async function bmcFacts(
     if (!asker || password === undefined) return undefined;
     const ask = bmc.protocol === "ipmi" ? ipmiCommand : redfishCommand;
     const parse = bmc.protocol === "ipmi" ? parseIpmi : parseRedfish;
-    const done = await run(asker(ask(bmc)), `${password}\n`);
+    const done = await run(asker(ask(cloud, bmc)), `${password}\n`);
     return [name, parse(done.stdout + done.stderr)] as const;
   });
   const given = (await Promise.all(answers)).filter((each) => each !== undefined);
@@ -152,15 +158,15 @@ async function bmcAsker(
       const command = (script: string): string => asRoot(host, `sh -c ${quoted(script)}`);
       return (script) => ["ssh", "-F", config, host.name, command(script)];
     });
-  for (const asker of cloud.inventory.bastion ? there : [local, ...there]) {
+  for (const asker of cloud.inventory.bastion ? there : [...there, local]) {
     if ((await run(asker(`command -v ${program}`), "")).status === 0) return asker;
   }
   return undefined;
 }
 
 /** The password comes on standard input and goes on by a pipe: it is in no command line. */
-function ipmiCommand({ address, cipher, port, user }: Bmc): string {
-  const ask = `ipmitool -I lanplus -C ${cipher} -N 2 -R 1 -H ${address} -p ${port} -U ${quoted(user)} -f /dev/stdin`;
+function ipmiCommand(cloud: Cloud, { address, cipher, port, user }: Bmc): string {
+  const ask = `timeout ${answerSeconds(cloud)} ipmitool -I lanplus -C ${cipher} -N ${resendSeconds(cloud)} -H ${address} -p ${port} -U ${quoted(user)} -f /dev/stdin`;
   return [
     "read -r password",
     `ask() { printf '%s\\n' "$password" | ${ask} "$@" 2>&1; }`,
@@ -170,12 +176,12 @@ function ipmiCommand({ address, cipher, port, user }: Bmc): string {
 }
 
 /** The last of its systems, which is the one that fence_redfish switches. */
-function redfishCommand({ address, port, user }: Bmc): string {
+function redfishCommand(cloud: Cloud, { address, port, user }: Bmc): string {
   return [
     `read -r password`,
     // In a file of curl's, both are special.
     `password=$(printf %s "$password" | sed 's/["\\\\]/\\\\&/g')`,
-    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user)} "$password" | curl -fsSk -m 20 -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
+    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user)} "$password" | curl -fsSk -m ${answerSeconds(cloud)} -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
     `systems=$(ask /redfish/v1/Systems) || { echo "$systems"; exit 0; }`,
     `ask "$(printf %s "$systems" | grep -o '/redfish/v1/Systems/[^"]*' | tail -n 1)"; exit 0`,
   ].join("\n");

@@ -19,6 +19,7 @@ import {
   type Ping,
   type Unreached,
 } from "./facts";
+import { judgeWatchdog, needsWatchdog } from "./watchdog";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -107,6 +108,7 @@ export function judge(
     judgeListeners(cloud, each);
     judgeLeftovers(cloud, each);
     judgeSource(cloud, each);
+    judgeWatchdog(each.facts, each.at("watchdog", "fencing.method"));
   }
   judgeIdentity(known);
   judgeClocks(known);
@@ -458,6 +460,7 @@ function judgeSource(cloud: Cloud, { host, facts, at }: Known): void {
   }
   const missing = servicesOf(cloud, host)
     .flatMap((entry) => entry.packages)
+    .concat(needsWatchdog(cloud, host) ? "sbd" : [])
     .filter((name) => !facts.packages.includes(name));
   const names = [...new Set(missing)].sort();
   if (names.length > 0) {

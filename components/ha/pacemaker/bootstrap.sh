@@ -14,13 +14,20 @@ set_option() {
     "<cluster_property_set id=\"cib-bootstrap-options\"><nvpair id=\"cib-bootstrap-options-$1\" name=\"$1\" value=\"$2\"/></cluster_property_set>"
 }
 
+# A controller that hears of its own fencing still has its VIPs, so it reboots at once. A container shares its machine's kernel, and
+# must never try that.
+planned_options() {
+  param options
+  systemd-detect-virt --quiet --container || echo fence-reaction=panic
+}
+
 # Pacemaker and these scripts set them.
 KEPT='^(cluster-infrastructure|cluster-name|dc-version|have-watchdog|last-lrm-refresh|openstack-ha-.*)$'
 
 # unplanned_options: names of those that somebody has set by hand.
 unplanned_options() {
   candidate --query --xpath "//cluster_property_set[@id='cib-bootstrap-options']/nvpair" 2>/dev/null |
-    sed -n 's/.* name="\([^"]*\)".*/\1/p' | grep -vE "$KEPT" | grep -vxF -f <(param options | cut -d= -f1) || true
+    sed -n 's/.* name="\([^"]*\)".*/\1/p' | grep -vE "$KEPT" | grep -vxF -f <(planned_options | cut -d= -f1) || true
 }
 
 unset_option() {
@@ -64,11 +71,11 @@ push_members() {
   CIB_file=$STEP_DIR/unmanaged.xml crm_resource "${managed[@]}" --set-parameter is-managed --parameter-value false >/dev/null
   push "$STEP_DIR/present.xml" "$STEP_DIR/unmanaged.xml"
   crm_resource --refresh --resource galera-clone >/dev/null || settled=no
-  crm_resource --wait --timeout 60s >/dev/null || settled=no
+  crm_resource --wait --timeout "$((60 * TIME_FACTOR))s" >/dev/null || settled=no
   # In any case: an unmanaged database is worse than one that restarts.
   crm_resource "${managed[@]}" --delete-parameter is-managed >/dev/null
   [[ $settled == yes ]] ||
-    fail "expected Pacemaker to look at Galera again within 60 s, got no end of its work. Fix: see \`pcs status\`, then run \`./cloud up\` again"
+    fail "expected Pacemaker to look at Galera again within $((60 * TIME_FACTOR)) s, got no end of its work. Fix: see \`pcs status\`, then run \`./cloud up\` again"
 }
 
 push_candidate() {
@@ -91,7 +98,7 @@ configure_cluster() {
       differing+=("$option")
       set_option "$name" "$value"
     }
-  done < <(param options)
+  done < <(planned_options)
   while IFS= read -r name; do
     differing+=("no $name")
     unset_option "$name"
@@ -112,5 +119,10 @@ configure_cluster() {
   change "cluster configuration (${differing[*]})" push_candidate
 }
 
+finish_restart
+if ! checking && ! sbd_chosen && sbd_runs; then wait_for 10 "working fencing devices before SBD stops" devices_answer; fi
 with_cluster_lock pacemaker-bootstrap configure_cluster
-verified "$START_SECONDS"
+if ! sbd_chosen; then sbd_off; fi
+checking || wait_for "$START_SECONDS" "pacemaker healthy on $STEP_HOST" cluster_healthy
+# Briefly: a BMC may lock an account after many wrong passwords.
+verified 30

@@ -1,12 +1,22 @@
-import * as path from "node:path";
 import { type Cloud, hostsWith } from "../../config";
-import { type Check, scriptFile } from "../../core/document";
-import type { Fencing } from "../../hosts/fencing";
+import { type Check, scriptFile, type StepContent } from "../../core/document";
+import { fencingSeconds } from "../../hosts/fencing";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
 import { url } from "../../core/url";
 import { hasOneController } from "../../config/availability";
+import { usesSbd } from "../../config/fencing";
+import { resetSeconds, SBD_IMPACT, SBD_SCRIPTS, sbdFiles, sbdParams } from "../sbd/sbd";
+import {
+  CHECKED_DEVICES,
+  checkedHosts,
+  deviceFiles,
+  devicesXml,
+  fenced,
+  topologyXml,
+} from "./devices";
+import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -78,48 +88,82 @@ export const pacemaker: Service = {
       notice: "nobody",
       apiCallsMayFail: false,
     },
+    SBD_IMPACT,
   ],
   check,
   stages: {
-    configure: { content: (target) => ({ files: pacemakerFiles(target) }) },
+    configure: {
+      content: (target) => {
+        const sbd = sbdFiles(target.cloud);
+        return {
+          ...sbd,
+          directories: { [CHECKED_DEVICES]: { purge: true } },
+          files: { ...pacemakerFiles(target), ...deviceFiles(target), ...sbd.files },
+        };
+      },
+    },
     // A cluster with quorum and without resources.
     start: {
       // A reload makes every node read its files again: they have to be the new ones everywhere.
       afterAll: ["pacemaker.configure"],
       // A running cluster starts these as soon as the host is a member.
       after: ["haproxy.configure", "mariadb.configure"],
-      content: ({ cloud }) => ({
+      content: ({ cloud, host }) => ({
+        ...check(cloud, host),
         params: {
+          ...sbdParams(cloud),
           members: hostsWith(cloud, "controller").map((host) => host.name),
           options: optionList(cloud),
           watch_files: WATCH_FILES,
         },
-        script: "pacemaker/start.sh",
+        script: [...SBD_SCRIPTS, "pacemaker/start.sh"],
+        timeout: stepSeconds(cloud),
       }),
     },
     // Its resources.
     bootstrap: {
-      afterAll: ["haproxy.configure", "mariadb.configure"],
-      content: ({ cloud, host, peers }) => ({
-        ...check(cloud, host),
-        params: {
-          options: optionList(cloud),
-          resources: resourcesXml(cloud, peers),
-          constraints: constraintsXml(cloud),
-          "fencing-topology": topologyXml(cloud),
-          rsc_defaults: defaultsXml(cloud),
-        },
-        script: "pacemaker/bootstrap.sh",
-      }),
+      // The cluster may rely on SBD only when it runs everywhere.
+      afterAll: ["haproxy.configure", "mariadb.configure", "pacemaker.start"],
+      content: bootstrapContent,
     },
   },
 };
+
+/** A switch to SBD or back restarts one controller after the other. */
+function stepSeconds(cloud: Cloud): number {
+  return 600 * hostsWith(cloud, "controller").length;
+}
+
+function bootstrapContent(target: Target): StepContent {
+  const { cloud, host, peers } = target;
+  const watchdog = usesSbd(cloud) ? [`stonith-watchdog-timeout=${resetSeconds(cloud)}s`] : [];
+  return {
+    ...check(cloud, host),
+    params: {
+      ...sbdParams(cloud),
+      // So that the step runs again, and checks a new device.
+      checked: checkedHosts(target).map(({ fencing, name }) => `${name} ${fencing!.address}`),
+      options: [...optionList(cloud), ...watchdog],
+      resources: resourcesXml(cloud, peers),
+      constraints: constraintsXml(cloud),
+      "fencing-topology": topologyXml(cloud),
+      rsc_defaults: defaultsXml(cloud),
+    },
+    script: [...SBD_SCRIPTS, "pacemaker/bootstrap.sh"],
+    timeout: stepSeconds(cloud),
+  };
+}
+
+/** The time limit of an operation. */
+function limit({ timeFactor }: Cloud, seconds: number): string {
+  return `${seconds * timeFactor}s`;
+}
 
 function optionList(cloud: Cloud): string[] {
   return Object.entries(clusterOptions(cloud)).map(([key, value]) => `${key}=${value}`);
 }
 
-function pacemakerFiles({ cloud, host, hosts }: Target): ServiceFiles {
+function pacemakerFiles({ cloud, host }: Target): ServiceFiles {
   return {
     "/etc/corosync/authkey": { content: secret("corosync-authkey"), mode: "0400" },
     "/etc/corosync/corosync.conf": {
@@ -130,10 +174,8 @@ function pacemakerFiles({ cloud, host, hosts }: Target): ServiceFiles {
     [dropInPath("pacemaker")]: {
       content: lines("[Service]", URGENT, "SystemCallFilter=~setpriority:0"),
     },
-    [SILENT_AGENT]: { content: scriptFile("pacemaker/fence_silent"), mode: "0755" },
     [WATCH]: { content: scriptFile("pacemaker/watch-external.sh"), mode: "0755" },
     [WATCH_UNIT]: { content: watchUnit(cloud, host) },
-    ...Object.fromEntries(hosts.flatMap(({ fencing }) => Object.entries(fencing?.files ?? {}))),
   };
 }
 
@@ -182,23 +224,18 @@ function clusterOptions(cloud: Cloud): Record<string, string> {
     "start-failure-is-fatal": "false",
     "stonith-action": cloud.pacemaker.stonithAction,
     "stonith-enabled": String(!hasOneController(cloud)),
-    "stonith-timeout": "60s",
+    "stonith-timeout": `${fencingSeconds(cloud)}s`,
     // The controller sleeps a whole second if its own notes of a lost host are still under way when it asks for the plan
     // (do_pe_invoke_callback in controld_schedulerd.c). They take 60 to 100 ms, and 450 ms on a busy host.
     "transition-delay": "500ms",
   };
 }
 
-type Attributes = Readonly<Record<string, string | number>>;
-
 /** The <resources> section of Pacemaker's configuration. */
-function resourcesXml(
-  cloud: Cloud,
-  hosts: readonly Pick<Host, "name" | "fencing" | "nics">[],
-): string {
+function resourcesXml(cloud: Cloud, hosts: readonly Host[]): string {
+  const timeout = limit(cloud, cloud.pacemaker.systemdSeconds);
   return section("resources", [
-    ...hosts.flatMap(({ name, fencing }) => (fencing ? [fenceDevice(name, fencing)] : [])),
-    ...(hasOneController(cloud) ? [] : [silentDevice(cloud)]),
+    ...devicesXml(cloud, hosts),
     virtualIp(cloud, "internal", "management", hosts),
     virtualIp(cloud, "public", "external", hosts),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.
@@ -208,57 +245,15 @@ ${primitive(
   { class: "systemd", type: "haproxy" },
   {},
   [
-    { name: "monitor", interval: `${cloud.pacemaker.monitorSeconds}s`, timeout: "20s" },
-    { name: "stop", interval: "0s", timeout: "20s", onFail: "ignore" },
+    { name: "monitor", interval: `${cloud.pacemaker.monitorSeconds}s`, timeout },
+    { name: "start", interval: "0s", timeout },
+    { name: "stop", interval: "0s", timeout, onFail: "ignore" },
   ],
   { indent: "    " },
 )}
   </clone>`,
     galera(cloud),
   ]);
-}
-
-/** The controllers that have a fencing device. */
-function fenced(cloud: Cloud): Cloud["hosts"] {
-  return hasOneController(cloud) ? [] : hostsWith(cloud, "controller");
-}
-
-function fenceDevice(host: string, { agent, parameters }: Fencing): string {
-  // Pacemaker tries again anyway, after the second level.
-  const once = { pcmk_off_retries: 1, pcmk_reboot_retries: 1 };
-  return stonith(`fence-${host}`, agent, { ...parameters, pcmk_host_list: host, ...once });
-}
-
-/** Pacemaker looks for agents in this folder. */
-const SILENT_AGENT = "/usr/sbin/fence_silent";
-const SILENT = "fence-silent";
-
-/** For a controller whose BMC died with it. */
-function silentDevice(cloud: Cloud): string {
-  const addresses = hostsWith(cloud, "controller").map(
-    ({ addresses: { external, management, storage }, name }) =>
-      `${name}:${[management, storage, external].join(",")}`,
-  );
-  return stonith(SILENT, path.basename(SILENT_AGENT), { pcmk_host_map: addresses.join(";") });
-}
-
-/** A device need not run to fence. A BMC that doesn't answer must not hold up what the others do. */
-function stonith(id: string, agent: string, parameters: Attributes): string {
-  return primitive(id, { class: "stonith", type: agent }, parameters, [
-    { name: "monitor", interval: "60s", timeout: "20s", onFail: "ignore" },
-    { name: "start", interval: "0s", timeout: "20s", onFail: "ignore" },
-  ]);
-}
-
-/** The <fencing-topology> section: the second level comes only after the first has failed. */
-function topologyXml(cloud: Cloud): string {
-  const levels = fenced(cloud).flatMap(({ name }) =>
-    [`fence-${name}`, SILENT].map(
-      (device, i) =>
-        `  <fencing-level id="fence-${name}-${i + 1}" target="${name}" index="${i + 1}" devices="${device}"/>`,
-    ),
-  );
-  return section("fencing-topology", levels);
 }
 
 /** A node attribute: `no-link`, `no-answer`, or not set. */
@@ -304,9 +299,13 @@ function virtualIp(
       ...nicOf(network, hosts),
     },
     [
-      { name: "monitor", interval: `${cloud.pacemaker.monitorSeconds}s`, timeout: "20s" },
-      { name: "start", interval: "0s", timeout: "20s" },
-      { name: "stop", interval: "0s", timeout: "20s" },
+      {
+        name: "monitor",
+        interval: `${cloud.pacemaker.monitorSeconds}s`,
+        timeout: limit(cloud, 20),
+      },
+      { name: "start", interval: "0s", timeout: limit(cloud, 20) },
+      { name: "stop", interval: "0s", timeout: limit(cloud, 20) },
     ],
     vip === "public" ? { meta: { "resource-stickiness": VIP_STICKINESS } } : {},
   );
@@ -342,15 +341,15 @@ ${primitive(
     wsrep_cluster_address: url("gcomm", address),
   },
   [
-    { name: "monitor", interval: "30s", timeout: "30s", role: "Promoted" },
+    { name: "monitor", interval: "30s", timeout: limit(cloud, 30), role: "Promoted" },
     // The unpromoted monitor is what elects the node to start from: often, so that it takes no longer than needed.
-    { name: "monitor", interval: "3s", timeout: "120s", role: "Unpromoted" },
+    { name: "monitor", interval: "3s", timeout: limit(cloud, 120), role: "Unpromoted" },
     // The agent copies the database within it.
-    { name: "promote", interval: "0s", timeout: `${cloud.galera.joinTimeoutSeconds}s` },
-    { name: "demote", interval: "0s", timeout: "120s" },
+    { name: "promote", interval: "0s", timeout: limit(cloud, cloud.galera.joinTimeoutSeconds) },
+    { name: "demote", interval: "0s", timeout: limit(cloud, 120) },
     // It reads the database's last transaction, which took 90 s while all services of a slow machine started.
-    { name: "start", interval: "0s", timeout: "600s" },
-    { name: "stop", interval: "0s", timeout: "120s" },
+    { name: "start", interval: "0s", timeout: limit(cloud, 600) },
+    { name: "stop", interval: "0s", timeout: limit(cloud, 120) },
   ],
   { indent: "    " },
 )}
@@ -400,14 +399,6 @@ function constraintsXml(cloud: Cloud): string {
       (vip) =>
         `  <rsc_order id="haproxy-then-vip-${vip}" first="haproxy-clone" then="vip-${vip}" kind="Optional"/>`,
     ),
-    // Both move when their host dies. Clients wait for the addresses; nobody waits for a device's monitor, and the
-    // fencer uses a device wherever it is.
-    ...fenced(cloud).flatMap((host) =>
-      vips.map(
-        (vip) =>
-          `  <rsc_order id="vip-${vip}-then-fence-${host.name}" first="vip-${vip}" then="fence-${host.name}" kind="Optional" symmetrical="false"/>`,
-      ),
-    ),
   ]);
 }
 
@@ -427,73 +418,4 @@ ${nvpairs(
 )}
   </meta_attributes>`,
   ]);
-}
-
-interface Operation {
-  readonly name: string;
-  readonly interval: string;
-  readonly timeout: string;
-  readonly role?: string;
-  readonly onFail?: "ignore";
-}
-
-function primitive(
-  id: string,
-  agent: Attributes,
-  parameters: Attributes,
-  operations: readonly Operation[],
-  options: {
-    readonly indent?: string;
-    readonly meta?: Attributes;
-  } = {},
-): string {
-  const { indent = "  " } = options;
-  const instance = Object.keys(parameters).length
-    ? `${indent}  <instance_attributes id="${id}-parameters">
-${nvpairs(`${id}-parameters`, parameters, `${indent}    `)}
-${indent}  </instance_attributes>\n`
-    : "";
-  const own = options.meta ? `${meta(id, options.meta, `${indent}  `)}\n` : "";
-  const ops = operations
-    .map((op) => {
-      const role = op.role ? ` role="${op.role}"` : "";
-      const onFail = op.onFail ? ` on-fail="${op.onFail}"` : "";
-      return `${indent}    <op id="${id}-${op.name}-${(op.role ?? op.interval).toLowerCase()}" name="${op.name}" interval="${op.interval}" timeout="${op.timeout}"${role}${onFail}/>`;
-    })
-    .join("\n");
-  return `${indent}<primitive id="${id}" ${attributes(agent)}>
-${own}${instance}${indent}  <operations>
-${ops}
-${indent}  </operations>
-${indent}</primitive>`;
-}
-
-function meta(id: string, values: Attributes, indent: string): string {
-  return `${indent}<meta_attributes id="${id}-meta">
-${nvpairs(`${id}-meta`, values, `${indent}  `)}
-${indent}</meta_attributes>`;
-}
-
-function nvpairs(id: string, values: Attributes, indent: string): string {
-  return Object.entries(values)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(
-      ([name, value]) =>
-        `${indent}<nvpair id="${id}-${name}" name="${name}" value="${escapeXml(value)}"/>`,
-    )
-    .join("\n");
-}
-
-function attributes(values: Attributes): string {
-  return Object.entries(values)
-    .map(([name, value]) => `${name}="${escapeXml(value)}"`)
-    .join(" ");
-}
-
-function section(name: string, content: readonly string[]): string {
-  return `<${name}>\n${content.join("\n")}\n</${name}>\n`;
-}
-
-function escapeXml(value: string | number): string {
-  return String(value).replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
 }

@@ -23,6 +23,9 @@ write_first_options() {
   mv "$cib.new" "$cib"
 }
 
+finish_restart
+if sbd_chosen; then sbd_on; fi
+
 conf=(/etc/corosync/corosync.conf /etc/corosync/authkey)
 units_up corosync.service "${conf[@]}"
 reloaded corosync.service reload_corosync "${conf[@]}"

@@ -73,6 +73,15 @@ export const five: SnapshotCloud = {
       stonithAction: "off",
       monitorSeconds: 7,
       dcDeadtimeSeconds: 5,
+      systemdSeconds: 45,
+    },
+    fencing: {
+      answerSeconds: 12,
+      powerSeconds: 40,
+      powerWaitSeconds: 4,
+      silenceSeconds: 6,
+      watchdogDevice: "/dev/watchdog1",
+      watchdogSeconds: 25,
     },
     haproxy: {
       interMs: 1250,

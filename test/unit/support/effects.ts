@@ -1,5 +1,6 @@
 import { contentOf, type Context, stagesOf } from "../../../components/core/deploy";
 import { RUNNER } from "../../../components/core/document";
+import { bmcFencing } from "../../../components/hosts/fencing";
 import type { Host } from "../../../components/hosts/host";
 import { servicesOf } from "../../../components/services";
 import type { Cloud } from "../../../components/config";
@@ -43,6 +44,7 @@ function states(cloud: Cloud): Map<string, ResourceState> {
     confinesGuests: true,
     connection: { host: host.name },
     up: [],
+    fencing: bmcFencing(cloud, host.name, host.bmc!),
   }));
   const context = { cloud, hosts } as unknown as Context;
   const steps = hosts.flatMap((host) =>

@@ -95,21 +95,40 @@ export class Image {
 
   /** Runs a shell command in the image, as root. */
   run(command: string, input = ""): Said {
-    const done = spawnSync(
-      "nsenter",
-      [
-        ...["--target", String(this.pid), "--mount", "--net", "--pid", "--uts"],
-        ...["chroot", path.join(this.folder, "root")],
-        ...["env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
-        ...["HOME=/root", "LC_ALL=C.UTF-8", "bash", "-c", `exec 2>&1\n${command}`],
-      ],
-      { input, encoding: "utf8", timeout: 120_000, maxBuffer: 1 << 28 },
-    );
+    const done = spawnSync("nsenter", this.entering(command), {
+      input,
+      encoding: "utf8",
+      timeout: 120_000,
+      maxBuffer: 1 << 28,
+    });
     if (done.error) throw done.error;
     return { status: done.status, output: done.stdout };
   }
 
-  /** The same; an error if it fails. */
+  /** The same, without waiting for its end. */
+  start(command: string, input = ""): ChildProcess {
+    const child = spawn("nsenter", this.entering(command));
+    child.stdin.end(input);
+    return child;
+  }
+
+  /** Starts a program of this machine on the image's loopback. It ends with the image. */
+  beside(...command: string[]): ChildProcess {
+    return spawn("nsenter", ["--target", String(this.pid), "--net", "--pid", ...command], {
+      stdio: ["ignore", "ignore", "inherit"],
+    });
+  }
+
+  private entering(command: string): string[] {
+    return [
+      ...["--target", String(this.pid), "--mount", "--net", "--pid", "--uts"],
+      ...["chroot", path.join(this.folder, "root")],
+      ...["env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"],
+      ...["HOME=/root", "LC_ALL=C.UTF-8", "bash", "-c", `exec 2>&1\n${command}`],
+    ];
+  }
+
+  /** Like `run`; an error if it fails. */
   must(command: string, input = ""): string {
     const { status, output } = this.run(command, input);
     if (status !== 0) throw new Error(`${command}: exit ${status ?? "by a signal"}: ${output}`);

@@ -23,10 +23,4 @@
   </rsc_location>
   <rsc_order id="haproxy-then-vip-internal" first="haproxy-clone" then="vip-internal" kind="Optional"/>
   <rsc_order id="haproxy-then-vip-public" first="haproxy-clone" then="vip-public" kind="Optional"/>
-  <rsc_order id="vip-internal-then-fence-ctl1" first="vip-internal" then="fence-ctl1" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-ctl1" first="vip-public" then="fence-ctl1" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-ctl2" first="vip-internal" then="fence-ctl2" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-ctl2" first="vip-public" then="fence-ctl2" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-ctl3" first="vip-internal" then="fence-ctl3" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-ctl3" first="vip-public" then="fence-ctl3" kind="Optional" symmetrical="false"/>
 </constraints>

@@ -9,6 +9,7 @@
       <nvpair id="fence-ctl1-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-ctl1-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-ctl1-parameters-pcmk_host_list" name="pcmk_host_list" value="ctl1"/>
+      <nvpair id="fence-ctl1-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-ctl1-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-ctl1-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
       <nvpair id="fence-ctl1-parameters-power_timeout" name="power_timeout" value="15"/>
@@ -17,8 +18,8 @@
       <nvpair id="fence-ctl1-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-ctl1-monitor-60s" name="monitor" interval="60s" timeout="20s" on-fail="ignore"/>
-      <op id="fence-ctl1-start-0s" name="start" interval="0s" timeout="20s" on-fail="ignore"/>
+      <op id="fence-ctl1-start-0s" name="start" interval="0s" timeout="60s"/>
+      <op id="fence-ctl1-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
   <primitive id="fence-ctl2" class="stonith" type="fence_ipmilan">
@@ -31,6 +32,7 @@
       <nvpair id="fence-ctl2-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-ctl2-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-ctl2-parameters-pcmk_host_list" name="pcmk_host_list" value="ctl2"/>
+      <nvpair id="fence-ctl2-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-ctl2-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-ctl2-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
       <nvpair id="fence-ctl2-parameters-power_timeout" name="power_timeout" value="15"/>
@@ -39,8 +41,8 @@
       <nvpair id="fence-ctl2-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-ctl2-monitor-60s" name="monitor" interval="60s" timeout="20s" on-fail="ignore"/>
-      <op id="fence-ctl2-start-0s" name="start" interval="0s" timeout="20s" on-fail="ignore"/>
+      <op id="fence-ctl2-start-0s" name="start" interval="0s" timeout="60s"/>
+      <op id="fence-ctl2-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
   <primitive id="fence-ctl3" class="stonith" type="fence_ipmilan">
@@ -53,6 +55,7 @@
       <nvpair id="fence-ctl3-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-ctl3-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-ctl3-parameters-pcmk_host_list" name="pcmk_host_list" value="ctl3"/>
+      <nvpair id="fence-ctl3-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-ctl3-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-ctl3-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
       <nvpair id="fence-ctl3-parameters-power_timeout" name="power_timeout" value="15"/>
@@ -61,17 +64,19 @@
       <nvpair id="fence-ctl3-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-ctl3-monitor-60s" name="monitor" interval="60s" timeout="20s" on-fail="ignore"/>
-      <op id="fence-ctl3-start-0s" name="start" interval="0s" timeout="20s" on-fail="ignore"/>
+      <op id="fence-ctl3-start-0s" name="start" interval="0s" timeout="60s"/>
+      <op id="fence-ctl3-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
   <primitive id="fence-silent" class="stonith" type="fence_silent">
     <instance_attributes id="fence-silent-parameters">
-      <nvpair id="fence-silent-parameters-pcmk_host_map" name="pcmk_host_map" value="ctl1:10.77.0.11,10.77.2.11,10.77.3.11;ctl2:10.77.0.12,10.77.2.12,10.77.3.12;ctl3:10.77.0.13,10.77.2.13,10.77.3.13"/>
+      <nvpair id="fence-silent-parameters-pcmk_host_map" name="pcmk_host_map" value="ctl1:10.77.0.11,10.77.2.11,10.77.3.11,10.77.0.111;ctl2:10.77.0.12,10.77.2.12,10.77.3.12,10.77.0.112;ctl3:10.77.0.13,10.77.2.13,10.77.3.13,10.77.0.113"/>
+      <nvpair id="fence-silent-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
+      <nvpair id="fence-silent-parameters-seconds" name="seconds" value="1"/>
     </instance_attributes>
     <operations>
-      <op id="fence-silent-monitor-60s" name="monitor" interval="60s" timeout="20s" on-fail="ignore"/>
-      <op id="fence-silent-start-0s" name="start" interval="0s" timeout="20s" on-fail="ignore"/>
+      <op id="fence-silent-start-0s" name="start" interval="0s" timeout="60s"/>
+      <op id="fence-silent-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
   <primitive id="vip-internal" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -113,6 +118,7 @@
     <primitive id="haproxy" class="systemd" type="haproxy">
       <operations>
         <op id="haproxy-monitor-5s" name="monitor" interval="5s" timeout="20s"/>
+        <op id="haproxy-start-0s" name="start" interval="0s" timeout="20s"/>
         <op id="haproxy-stop-0s" name="stop" interval="0s" timeout="20s" on-fail="ignore"/>
       </operations>
     </primitive>

@@ -27,14 +27,4 @@
   </rsc_location>
   <rsc_order id="haproxy-then-vip-internal" first="haproxy-clone" then="vip-internal" kind="Optional"/>
   <rsc_order id="haproxy-then-vip-public" first="haproxy-clone" then="vip-public" kind="Optional"/>
-  <rsc_order id="vip-internal-then-fence-alpha" first="vip-internal" then="fence-alpha" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-alpha" first="vip-public" then="fence-alpha" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-bravo-2" first="vip-internal" then="fence-bravo-2" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-bravo-2" first="vip-public" then="fence-bravo-2" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-charlie" first="vip-internal" then="fence-charlie" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-charlie" first="vip-public" then="fence-charlie" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-delta" first="vip-internal" then="fence-delta" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-delta" first="vip-public" then="fence-delta" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-internal-then-fence-echo" first="vip-internal" then="fence-echo" kind="Optional" symmetrical="false"/>
-  <rsc_order id="vip-public-then-fence-echo" first="vip-public" then="fence-echo" kind="Optional" symmetrical="false"/>
 </constraints>
