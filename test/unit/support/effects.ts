@@ -51,7 +51,8 @@ function states(cloud: Cloud): Map<string, ResourceState> {
     servicesOf(cloud, host).flatMap((entry) =>
       stagesOf(entry).map((stage): [string, ResourceState] => {
         const step = { host: host.name, service: entry.name, stage };
-        const stdin = JSON.stringify({ step, ...contentOf(context, entry, stage, host) });
+        const content = contentOf(context, entry, stage, host);
+        const stdin = JSON.stringify({ step, ...content, script: content.script?.toString() });
         const urn = `urn::${entry.name}-${stage}-${host.name}`;
         return [urn, { urn, type: "command:remote:Command", inputs: { create: RUNNER, stdin } }];
       }),
