@@ -1,16 +1,16 @@
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import * as readline from "node:readline";
 import { hasCompute } from "../../components/services";
-import { OpenStack, type Thing } from "../../components/access/openstack";
+import { OpenStack } from "../../components/access/openstack";
 import { authorityFile } from "../../components/access/credentials";
 import { stackCloud } from "../project/stack";
 import { commonConf, tempestConf } from "../operations/tempest-conf";
 import { cloudFolder, scriptPath } from "../../components/core/paths";
 import { stackOutputs } from "../project/state";
-import { type Outputs } from "../../components/core/outputs";
+import { cleanUp } from "../operations/tempest-cleanup";
 
 /** Tempest's own environment "full", without object storage. */
 const FULL = "^(?!tempest\\.api\\.object_storage)(?!.*\\[.*\\bslow\\b.*\\])";
@@ -39,6 +39,10 @@ export async function run(
   regex?: string,
 ): Promise<number> {
   const selected = selection(regex, full);
+  if (cleanup && !list) {
+    await cleanUp(await OpenStack.admin(stackOutputs(stack)), hasCompute(stackCloud(stack)));
+    return 0;
+  }
   const programs = execFileSync(path.join(FILES, "install"), { encoding: "utf8" }).trim();
   const folder = path.join(cloudFolder(stack), "tempest");
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -54,7 +58,6 @@ export async function run(
   fs.writeFileSync(path.join(folder, "tempest.conf"), conf, { mode: 0o600 });
   // The dashboard's test ignores tempest's option.
   if (authority !== undefined) process.env.SSL_CERT_FILE = authority;
-  if (cleanup) return cleanUp(programs, folder, hasCompute(cloud), outputs);
   // Scenarios upload the test image.
   if (hasCompute(cloud)) execFileSync(PROVIDE, [path.join(folder, "image")]);
   return runTests(programs, folder, selected);
@@ -169,34 +172,4 @@ export function exclusions(text: string): { pattern: RegExp; reason: string }[] 
     pattern: new RegExp(pattern!),
     reason: reason!,
   }));
-}
-
-/** Remove what tests made, by its name or its project's. */
-async function cleanUp(
-  programs: string,
-  folder: string,
-  whole: boolean,
-  outputs: Outputs,
-): Promise<number> {
-  const api = await OpenStack.admin(outputs);
-  const projects = await api.get<Thing[]>("identity", "/projects", "projects");
-  const ofTests = ({ id, name, project_id }: Thing): boolean =>
-    (name ?? id).startsWith("tempest-") ||
-    projects.some((project) => project.id === project_id && project.name?.startsWith("tempest-"));
-  // `tempest cleanup` leaves these: it sees servers and volumes of its own project only, and nothing without a name.
-  for (const [type, path, kind, query] of [
-    ["compute", "/servers", "servers", "?all_tenants=1"],
-    ["volumev3", "/snapshots", "snapshots", "?all_tenants=1"],
-    ["volumev3", "/volumes", "volumes", "?all_tenants=1"],
-    ["network", "/v2.0/floatingips", "floatingips", ""],
-    ["identity", "/groups", "groups", ""],
-    ["identity", "/services", "services", ""],
-    ["identity", "/regions", "regions", ""],
-  ] as const) {
-    if (type !== "identity" && !whole) continue;
-    await api.removeAll(type, path, kind, ofTests, query);
-  }
-  const cleanup = ["cleanup", "--prefix", "tempest-"];
-  const inherit = { ...options(folder), stdio: "inherit" } as const;
-  return spawnSync(path.join(programs, "tempest"), cleanup, inherit).status ?? 1;
 }

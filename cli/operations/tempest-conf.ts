@@ -1,7 +1,6 @@
 import * as fs from "node:fs";
 import { servicesIn, SERVICES } from "../../components/services";
 import type { Cloud } from "../../components/config";
-import type { Named } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { scriptPath } from "../../components/core/paths";
 import { type Outputs } from "../../components/core/outputs";
@@ -59,7 +58,8 @@ function tested(cloud: Cloud, outputs: Pick<Outputs, "adminPassword" | "authUrl"
     return (await api).get(type, path, kind);
   };
   const idOf: Tested["idOf"] = async (type, path, kind, name) => {
-    const match = (await list<Named>(type, path, kind)).find((each) => each.name === name);
+    api ??= OpenStack.admin(outputs);
+    const match = await (await api).offered(type, path, kind, name);
     if (match) return match.id;
     throw new Error(
       `expected ${name} among the cloud's ${kind}, got none. Fix: add it to openstack-ha:content, then run ./cloud up`,

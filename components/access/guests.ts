@@ -77,7 +77,12 @@ export class Guests {
     const { api, key } = this;
     if (!fs.existsSync(key))
       execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
-    const [external] = await api.get<Named[]>(NETWORK, "/v2.0/networks?name=external", "networks");
+    const external = await api.offered(
+      NETWORK,
+      "/v2.0/networks?name=external",
+      "networks",
+      "external",
+    );
     if (!external)
       throw new Error("expected the network external, got none. Fix: set content.enabled");
     this.external = external.id;
@@ -145,7 +150,7 @@ export class Guests {
   /** The same under a name without the prefix: clear() leaves it alone. */
   async bootNamed(name: string, size: string, host?: string): Promise<Guest> {
     const { api } = this;
-    const [image] = await api.get<Named[]>("image", "/v2/images?name=test", "images");
+    const image = await api.offered("image", "/v2/images?name=test", "images", "test");
     const flavors = await api.get<Named[]>(COMPUTE, "/flavors", "flavors");
     const flavor = flavors.find((each) => each.name === size);
     if (!image) throw new Error("expected the image test, got none. Fix: set content.testImage");

@@ -31,6 +31,28 @@ export interface Thing {
   readonly project_id?: string;
 }
 
+const OWNER_KEYS = [
+  "project_id",
+  "tenant_id",
+  "os-vol-tenant-attr:tenant_id",
+  "os-extended-snapshot-attributes:project_id",
+];
+
+/** The id of its project, if things of its kind have one. */
+export function ownerOf(thing: Thing | Json): string | undefined {
+  // Glance's comes first: users can give an image properties with the other names.
+  const key = ["owner", ...OWNER_KEYS].find((each) => each in thing);
+  return key && (((thing as Json)[key] as string | null) ?? "");
+}
+
+/** The query of a list's next page, as Glance, Keystone or the other services name it. */
+function nextQuery(page: Json, key: string): string | undefined {
+  const { next, links } = page as { next?: string; links?: { next?: string | null } };
+  const related = page[`${key}_links`] as { rel: string; href: string }[] | undefined;
+  const link = next ?? links?.next ?? related?.find(({ rel }) => rel === "next")?.href;
+  return link?.match(/\?.*/)?.[0];
+}
+
 /** What the API answered instead of what was asked for. */
 class ApiError extends Error {
   constructor(
@@ -150,8 +172,33 @@ export class OpenStack {
     });
   }
 
+  /** A list comes with all its pages. */
   async get<T>(type: string, path: string, key: string): Promise<T> {
-    return (await this.ask("GET", type, path))[key] as T;
+    const page = await this.ask("GET", type, path);
+    const found = page[key];
+    const query = nextQuery(page, key);
+    if (!Array.isArray(found) || query === undefined) return found as T;
+    const next = path.replace(/\?.*/, "") + query;
+    if (next === path)
+      throw new Error(`GET ${type} ${path}: expected a link to the next page, got the same page`);
+    return found.concat(await this.get(type, next, key)) as T;
+  }
+
+  /** The thing of this name that this project owns, or else one that the cloud offers to all. Users can choose the same name. */
+  async offered(type: string, path: string, key: string, name: string): Promise<Thing | undefined> {
+    const named = (await this.get<(Thing & Json)[]>(type, path, key)).filter(
+      (each) => each.name === name,
+    );
+    return (
+      named.find((each) => this.owns(each)) ??
+      named.find((each) => each.visibility === "public" || each["router:external"] === true)
+    );
+  }
+
+  /** Also true of what has no project, such as a flavor. */
+  owns(thing: Thing | Json): boolean {
+    const owner = ownerOf(thing);
+    return owner === undefined || owner === this.projectId;
   }
 
   async post<T>(type: string, path: string, key: string, body: Json): Promise<T> {
@@ -173,7 +220,13 @@ export class OpenStack {
   ): Promise<void> {
     await eventually(`the ${key} gone`, 300, async () => {
       const left = (await this.get<Thing[]>(type, path + query, key)).filter(isWanted);
-      for (const { id } of left) await this.remove(type, `${path}/${id}`);
+      // One may have to wait for a later one, as a project does for its children.
+      let refusal: Error | undefined;
+      for (const { id } of left)
+        await this.remove(type, `${path}/${id}`).catch(
+          (error: unknown) => (refusal = error as Error),
+        );
+      if (refusal) throw refusal;
       return left.length === 0 || undefined;
     });
   }

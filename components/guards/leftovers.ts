@@ -89,6 +89,8 @@ export async function removeLeftovers(
     const [service, list, key, like = { name: "name" }] = FINDERS[type] as Finder;
     const found = matching(await api.get<Json[]>(service, list, key), inputs, like);
     for (const each of found.filter(({ id }) => !owned.has(id))) {
+      // Names are unique only within a project or domain.
+      if (!api.owns(each) || (each.domain_id ?? "default") !== "default") continue;
       await api.remove(service, `${list}/${String(each.id)}`);
       removed.push(nameOf(urn));
     }
