@@ -42,10 +42,14 @@ import { ROOT } from "../components/core/paths";
 type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
 
 /**
- * The first compute host, or a controller: `vip` has the public VIP, `gateway` routes the server's packets, and `writer` takes the
- * database's writes and the benchmark's messages. Or the host where the command `leads` succeeds.
+ * The first compute host, or a controller: `vip` has the public VIP, `gateway` routes the server's packets, and `broker` takes the
+ * benchmark's messages. Or the host where the command `leads` succeeds.
  */
-type Victim = "compute" | "vip" | "gateway" | "writer" | { readonly leads: string };
+type Victim = "compute" | "vip" | "gateway" | "broker" | { readonly leads: string };
+
+const WRITER: Victim = {
+  leads: `mariadb -Ne 'SELECT name FROM openstack_ha.writer' | grep -qxF "$(hostname)"`,
+};
 
 interface Fault {
   readonly name: string;
@@ -106,8 +110,8 @@ const cephLeader = (daemon: string, field: string): Victim => ({
 
 /** Where a controller's daemon is missed most, if not at the VIP. */
 const USED_ON: Readonly<Record<string, Victim>> = {
-  mariadbd: "writer",
-  "rabbitmq-server": "writer",
+  mariadbd: WRITER,
+  "rabbitmq-server": "broker",
   "ovn-controller": "gateway",
   "ovs-vswitchd": "gateway",
   "ovsdb-server": "gateway",
@@ -340,7 +344,7 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "the disk of the controller that writes to the database is full",
       heals: "the others take over",
-      on: "writer",
+      on: WRITER,
       seconds: 90,
       setUp: disk("own"),
       tearDown: disk("shared"),
@@ -351,13 +355,13 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "a controller loses its database files",
       heals: "Galera copies the database from another member",
-      on: "writer",
+      on: WRITER,
       inject: shell("pkill -KILL -x mariadbd; rm -rf /var/lib/mysql/*"),
     },
     {
       name: "a controller loses its RabbitMQ files",
       heals: "RabbitMQ joins as a new node",
-      on: "writer",
+      on: "broker",
       inject: shell(
         "systemctl kill --signal=KILL rabbitmq-server; rm -rf /var/lib/rabbitmq/mnesia",
       ),
@@ -472,7 +476,7 @@ async function prepare(lab: Lab, fault: Fault, action?: Action): Promise<void> {
 
 async function victim(lab: Lab, { on }: Fault): Promise<HostConfig> {
   if (on === "compute") return hostsWith(lab.cloud, "compute")[0]!;
-  if (on === "writer") return hostsWith(lab.cloud, "controller")[0]!;
+  if (on === "broker") return hostsWith(lab.cloud, "controller")[0]!;
   if (typeof on === "object")
     return eventually(`a host where this succeeds: ${on.leads}`, 60, () =>
       Promise.any(lab.cloud.hosts.map((host) => shell(on.leads)(lab, host).then(() => host))),

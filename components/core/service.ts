@@ -78,7 +78,7 @@ export interface Impact {
 
 /** A daemon that is restarted if it hangs (components/hosts/watchdog). */
 export interface Watched {
-  /** So long without an answer, or without CPU time. */
+  /** So long without an answer, or without CPU time, with `timeouts.short`. Servers get longer. */
   readonly seconds: number;
   /** One that uses CPU time gets at least so long. */
   readonly busy_seconds?: number;

@@ -780,8 +780,11 @@ setsid setpriv --reuid mysql --clear-groups ${check!} </dev/null >/tmp/check.log
 for i in {1..50}; do ${ask} >/dev/null && break; sleep 0.1; done`);
       t.regex(image.must(ask), /^no answer from the server: .*\n 503$/s);
 
+      // The daemon reuses its last answer for a moment.
+      const answer = (status: number): string =>
+        image.must(`until ${ask} | grep -q ' ${status}$'; do sleep 0.1; done; ${ask}`);
       start(t, image);
-      t.is(image.must(ask), "Synced\n 200");
+      t.is(answer(200), "Synced\n 200");
 
       const variables = image.must(
         `mariadb --batch --skip-column-names -e "SHOW GLOBAL VARIABLES LIKE 'wsrep_provider_options'"`,
@@ -794,7 +797,7 @@ for i in {1..50}; do ${ask} >/dev/null && break; sleep 0.1; done`);
       }
 
       image.must("mariadb-admin shutdown");
-      t.regex(image.must(ask), /^no answer from the server: .*\n 503$/s);
+      t.regex(answer(503), /^no answer from the server: .*\n 503$/s);
     },
   );
 }

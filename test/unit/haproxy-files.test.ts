@@ -119,7 +119,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
         name,
       );
       t.is(
-        lines.some((line) => line.startsWith("default-server")),
+        lines.some((line) => line.startsWith("default-server inter")),
         observed,
         name,
       );

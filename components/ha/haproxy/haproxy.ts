@@ -1,13 +1,16 @@
 import * as path from "node:path";
 import { timeoutsOf } from "../../config/timeouts";
 import type { Cloud, HostConfig } from "../../config";
-import type { Check } from "../../core/document";
+import { type Check, scriptFile } from "../../core/document";
 import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
 import type { Frontend, Service, ServiceFiles, Target } from "../../core/service";
 import { hostUrl, vipUrl } from "../../core/url";
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const CERTIFICATE = "/etc/haproxy/certs/public.pem";
+
+/** Its path sorts before haproxy.cfg too. */
+const AWAIT_WRITER = "/etc/haproxy/await-writer.lua";
 
 /** What HAProxy's checks call themselves, for a server that answers them otherwise than its clients. */
 export const CHECK_AGENT = "haproxy-check";
@@ -35,7 +38,7 @@ export const haproxy: Service = {
   watched: { "haproxy.service": { seconds: 1.5, url: hostUrl(...ALIVE, "/") } },
   impacts: [
     {
-      files: [CERTIFICATE, "/etc/haproxy/haproxy.cfg"],
+      files: [AWAIT_WRITER, CERTIFICATE, "/etc/haproxy/haproxy.cfg"],
       how: "reloads",
       what: "HAProxy",
       turns: false,
@@ -88,6 +91,7 @@ function haproxyFiles({ cloud, services }: Target): ServiceFiles {
         URGENT,
       ),
     },
+    [AWAIT_WRITER]: { content: scriptFile("haproxy/await-writer.lua") },
     "/etc/haproxy/haproxy.cfg": {
       content: haproxyConf(cloud, services),
       group: "haproxy",
@@ -113,6 +117,7 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
     MANAGED,
     section("global", [
       "log /dev/log local0",
+      `lua-load ${AWAIT_WRITER}`,
       `maxconn ${haproxy.maxconn}`,
       "stats socket /run/haproxy/admin.sock mode 660 level admin",
       "stats timeout 30s",
@@ -187,6 +192,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
           `default-server ${pace} fastinter 500ms observe layer4 error-limit 2 on-error mark-down`,
         ]
       : ["option tcplog", "option clitcpka"]),
+    ...(frontend.singleWriter ? awaitWriter(cloud) : []),
     "option httpchk",
     `http-check send ${check}`,
     "http-check expect status 200",
@@ -196,12 +202,22 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
       const slots = frontend.slots ? ` maxconn ${frontend.slots(cloud)}` : "";
       if (!frontend.singleWriter)
         return `server ${name} ${management}:${frontend.port} check${slots}`;
-      // Only the first server that is up gets connections, so that there is only one writer: they leave one that is down, and
-      // return when the first is back.
+      // Only the elected writer passes the check. Members of a release without elections all do, and then the order decides.
       const turn = i > 0 ? "backup" : "on-marked-up shutdown-backup-sessions";
       return `server ${name} ${relaySocket(frontend, name)} check addr ${management} port ${frontend.checkPort} on-marked-down shutdown-sessions ${turn}`;
     }),
   ]);
+}
+
+/** New connections wait while there is no writer. The election is the proof of health, so one good check is enough. */
+function awaitWriter(cloud: Cloud): string[] {
+  const seconds = timeoutsOf(cloud).databaseCheckSeconds + Math.ceil(cloud.haproxy.interMs / 1000);
+  return [
+    `tcp-request inspect-delay ${2 * seconds}s`,
+    `tcp-request content lua.await-writer ${seconds}`,
+    "tcp-request content reject unless { var(txn.has_writer) -m found }",
+    "default-server rise 1",
+  ];
 }
 
 /**

@@ -11,7 +11,7 @@ const haproxy = z
       "Failed checks in a row after which HAProxy stops using a backend. Default 3 (HAProxy's own).",
     ),
     rise: integer(1, 10, 2).describe(
-      "Good checks in a row after which HAProxy uses it again. Default 2.",
+      "Good checks in a row after which HAProxy uses an API again. Default 2.",
     ),
     serverTimeout: haproxyDuration
       .describe(

@@ -18,7 +18,7 @@ verify() {
       return 1
     }
   done
-  # Fields 1, 2, 18: frontend, server, status.
-  awk -F, '$2 != "FRONTEND" && $2 != "BACKEND" && $1 !~ /^#/ && $18 != "no check" && NF > 18 { all++; if ($18 ~ /^UP/) up++ }
+  # Fields 1, 2, 18, 38: frontend, server, status, the check's HTTP status. 409 is a healthy database that isn't the writer.
+  awk -F, '$2 != "FRONTEND" && $2 != "BACKEND" && $1 !~ /^#/ && $18 != "no check" && NF > 18 { all++; if ($18 ~ /^UP/ || $38 == 409) up++ }
     END { printf "%d of %d servers up\n", up, all }' <<<"$shown"
 }

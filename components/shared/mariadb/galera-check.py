@@ -5,6 +5,8 @@ Usage: galera-check.py ADDRESS PORT SECONDS
 
 HAProxy asks this on every controller, from every controller, several times a second: one connection to the server is
 kept open, and an answer is used again for REUSE seconds. It logs in over the socket as the account it runs as (mysql).
+
+HAProxy gets 200 only from the elected writer, and 409 from the other healthy nodes.
 """
 
 import socketserver
@@ -13,12 +15,24 @@ import threading
 import time
 
 import pymysql
+from galera_writer import PROXY, Election
 
 REUSE = 0.2
 # Seconds after which a server that does not answer counts as down. HAProxy then cuts all sessions, so a busy disk must not look like
 # that.
 TIMEOUT = float(sys.argv[3])
 QUERY = "SHOW STATUS WHERE variable_name IN ('wsrep_local_state', 'wsrep_ready', 'wsrep_local_state_comment')"
+
+
+def connect() -> pymysql.Connection:
+    return pymysql.connect(
+        unix_socket="/run/mysqld/mysqld.sock",
+        user="mysql",
+        autocommit=True,
+        connect_timeout=TIMEOUT,
+        read_timeout=TIMEOUT,
+        write_timeout=TIMEOUT,
+    )
 
 
 class Node:
@@ -40,13 +54,7 @@ class Node:
     def ask(self):
         try:
             if self.connection is None:
-                self.connection = pymysql.connect(
-                    unix_socket="/run/mysqld/mysqld.sock",
-                    user="mysql",
-                    connect_timeout=TIMEOUT,
-                    read_timeout=TIMEOUT,
-                    write_timeout=TIMEOUT,
-                )
+                self.connection = connect()
             with self.connection.cursor() as cursor:
                 cursor.execute(QUERY)
                 status = dict(cursor.fetchall())
@@ -58,19 +66,52 @@ class Node:
         return good, status.get("wsrep_local_state_comment", "Galera is off")
 
 
+class Voter:
+    """Has its own connection: a claim can wait for the cluster, and health checks must not."""
+
+    def __init__(self) -> None:
+        self.connection: pymysql.Connection | None = None
+        self.election = Election(self.query, int(sys.argv[2]), TIMEOUT)
+        self.problem = ""
+
+    def query(self, statement: str, *arguments: object) -> list[tuple]:
+        self.connection = self.connection or connect()
+        with self.connection.cursor() as cursor:
+            cursor.execute(statement, arguments)
+            return list(cursor.fetchall())
+
+    def vote(self) -> None:
+        if not NODE.healthy()[0]:
+            self.election.pause()
+            return
+        try:
+            self.election.take_part()
+            self.problem = ""
+        except (pymysql.Error, OSError) as error:
+            self.election.pause()
+            self.connection = None
+            if str(error) != self.problem:
+                print(f"election: {error}", flush=True)
+            self.problem = str(error)
+
+
 NODE = Node()
+VOTER = Voter()
 
 
 class Handler(socketserver.StreamRequestHandler):
     timeout = 5
 
     def handle(self):
-        # HAProxy sends one small request a connection; what it asks for does not matter.
-        while self.rfile.readline(4096).strip():
-            pass
+        # HAProxy sends one small request a connection; its path does not matter.
+        is_proxy = False
+        while line := self.rfile.readline(4096).strip():
+            is_proxy |= line.lower() == f"user-agent: {PROXY}".encode()
         good, reason = NODE.healthy()
         body = (reason + "\n").encode()
         status = "200 OK" if good else "503 Service Unavailable"
+        if good and is_proxy and not VOTER.election.is_won:
+            status = "409 Not The Writer"
         self.wfile.write(
             f"HTTP/1.1 {status}\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n".encode() + body
         )
@@ -79,6 +120,7 @@ class Handler(socketserver.StreamRequestHandler):
 class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = True
     daemon_threads = True
+    request_queue_size = 64
 
     def handle_error(self, request, client_address):
         # A client that left early is not worth a word.
@@ -87,4 +129,9 @@ class Server(socketserver.ThreadingTCPServer):
 
 if __name__ == "__main__":
     with Server((sys.argv[1], int(sys.argv[2])), Handler) as server:
-        server.serve_forever()
+        # First, so that a writer whose daemon restarts never denies it.
+        VOTER.vote()
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        while True:
+            time.sleep(REUSE)
+            VOTER.vote()

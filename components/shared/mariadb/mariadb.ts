@@ -1,14 +1,15 @@
 import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
-import { type Check, scriptFile, withParams } from "../../core/document";
+import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { type IniSections, programUnit, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { hostUrl, url } from "../../core/url";
 
 const CHECK_PORT = 9200;
+const ELECTION = "/usr/local/lib/openstack-ha/galera_writer.py";
 
-/** What HAProxy asks: this node is synced and takes writes. */
+/** This node is synced and could take writes. */
 const check: Check = (_cloud, host) => ({
   params: { check: checkUrl(host) },
   verify: "mariadb/verify.sh",
@@ -26,7 +27,8 @@ export const mariadb: Service = {
   mode: "active/active",
   manager: "Pacemaker",
   why: "Galera copies every write to all nodes. HAProxy sends all writes to one, which avoids conflicts",
-  whenItDies: "HAProxy uses the next node. Pacemaker restarts the dead one",
+  whenItDies:
+    "if it took the writes, the others elect a new writer. Pacemaker restarts the dead one",
   health: "wsrep_ready, and wsrep_local_state synced or donor, over HTTP on port 9200",
   memoryMiB: 400,
   packages: [
@@ -61,12 +63,12 @@ export const mariadb: Service = {
   impacts: [
     {
       stage: "configure",
-      files: ["/usr/local/lib/openstack-ha/galera-check.py", unitPath("galera-check")],
+      files: ["/usr/local/lib/openstack-ha/galera-check.py", ELECTION, unitPath("galera-check")],
       how: "restarts",
       what: "the health check that HAProxy asks",
       turns: true,
       notice:
-        "HAProxy may count this node as down for a second. If it takes the writes, they go to another, and its connections are cut",
+        "HAProxy may count this node as down for a second. If it takes the writes, its connections are then cut",
       apiCallsMayFail: true,
     },
     {
@@ -79,7 +81,10 @@ export const mariadb: Service = {
       apiCallsMayFail: true,
     },
   ],
-  watched: { mariadbd: { seconds: 10, pid_file: "/run/mysqld/mysqld.pid" } },
+  watched: {
+    "galera-check.service": { seconds: 20 },
+    mariadbd: { seconds: 10, pid_file: "/run/mysqld/mysqld.pid" },
+  },
   check,
   stages: {
     configure: {
@@ -117,6 +122,12 @@ function mariadbFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Ser
       content: mariadbConf(cloud, host),
       validate: ["mariadbd", "--defaults-file={}", "--help", "--verbose"],
     },
+    "/etc/mysql/openstack-ha-members.json": {
+      content: sortedJson(
+        hostsWith(cloud, "controller").map(({ name, addresses }) => [name, addresses.management]),
+      ),
+    },
+    [ELECTION]: { content: scriptFile("mariadb/galera_writer.py") },
     [unitPath("galera-check")]: { content: checkUnit(cloud, host) },
     "/usr/local/lib/openstack-ha/galera-check.py": {
       content: scriptFile("mariadb/galera-check.py"),

@@ -1,14 +1,15 @@
 # shellcheck shell=bash
-# mariadb, verify: what HAProxy asks says 200: this node is synced and takes writes.
+# mariadb, verify: this node is synced and could take writes.
 
 verify() {
-  local url found
+  local url found role=
   url=$(param check)
   found=$(curl --silent --max-time 3 --write-out '%{http_code}' "$url") || true
   [[ $found == *200 ]] || {
     echo "Galera on $STEP_HOST: ${found%%[0-9][0-9][0-9]}(HTTP ${found: -3} from $url)"
     return 1
   }
+  if curl --silent --fail --max-time 3 --user-agent haproxy-check "$url" >/dev/null; then role=', writer'; fi
   mariadb --batch --skip-column-names --connect-timeout=3 -e \
-    "SELECT CONCAT('synced, ', variable_value, ' members') FROM information_schema.global_status WHERE variable_name = 'wsrep_cluster_size'"
+    "SELECT CONCAT('synced, ', variable_value, ' members$role') FROM information_schema.global_status WHERE variable_name = 'wsrep_cluster_size'"
 }

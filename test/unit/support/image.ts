@@ -61,7 +61,7 @@ exec cat
 export class Image {
   private constructor(
     private readonly holder: ChildProcess,
-    private readonly pid: number,
+    readonly pid: number,
     private readonly folder: string,
   ) {}
 
