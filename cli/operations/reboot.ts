@@ -1,7 +1,10 @@
+import { randomInt } from "node:crypto";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../components/config";
 import { onHost } from "../../components/access/ssh";
 import { eventually, Final, type Json, OpenStack } from "../../components/access/openstack";
 import { cloudHealth, type Health, healthWithin, problems } from "../../components/guards/health";
+import { hostsAlike } from "../../components/openstack/nova-compute/disks";
+import { GUEST_SECONDS } from "../../components/openstack/nova-compute/nova-compute";
 import { plural } from "../../components/core/text";
 import { stackOutputs } from "../project/state";
 
@@ -11,7 +14,6 @@ import { stackOutputs } from "../project/state";
 const REASON = "openstack-ha: reboot";
 /** instance-ha.py still watches a host that it has disabled so, and would take the reboot for a death. */
 const NO_TUNNEL = "openstack-ha: no answer on the tunnel network";
-const SERVER_SECONDS = 600;
 /** A big server tests its memory for minutes. */
 const BOOT_SECONDS = 1200;
 
@@ -89,12 +91,16 @@ function bootId(cloud: Cloud, host: HostConfig): Promise<string> {
 }
 
 interface NovaService {
+  readonly host: string;
+  readonly state: string;
   readonly id: string;
   readonly status: string;
   readonly disabled_reason: string | null;
 }
 
 interface NovaServer {
+  readonly image: "" | Json;
+  readonly flavor: { readonly ephemeral: number };
   readonly id: string;
   readonly status: string;
   readonly "OS-EXT-STS:power_state": number;
@@ -111,6 +117,7 @@ class NovaHost {
     private readonly service: string,
     /** A host that a person has disabled stays so. */
     private readonly wasEnabled: boolean,
+    private readonly alike: readonly string[] | undefined,
   ) {}
 
   static async find(cloud: Cloud, name: string): Promise<NovaHost> {
@@ -120,14 +127,24 @@ class NovaHost {
     if (!service) throw new Error(`expected Nova to know ${name}, got no such service`);
     const { disabled_reason: reason, status } = service;
     const wasEnabled = status === "enabled" || reason === REASON || reason === NO_TUNNEL;
-    return new NovaHost(api, name, service.id, wasEnabled);
+    return new NovaHost(api, name, service.id, wasEnabled, hostsAlike(cloud, name));
   }
 
   /** Moves the running servers to other hosts, one after the other. Those that are off stay. */
   async empty(say: Say): Promise<void> {
     await this.update({ status: "disabled", disabled_reason: REASON });
     const query = `/servers/detail?all_tenants=1&host=${this.name}`;
-    const all = await this.api.get<NovaServer[]>("compute", query, "servers");
+    // An earlier run may have ended before its migration.
+    const all = await eventually(
+      `the end of the migrations from ${this.name}`,
+      GUEST_SECONDS,
+      async () => {
+        const found = await this.api.get<NovaServer[]>("compute", query, "servers");
+        const moving = found.find(({ status }) => status === "MIGRATING");
+        if (moving) throw new Error(`server ${moving.id} still migrates`);
+        return found;
+      },
+    );
     const servers = all.filter((each) => RUNNING.includes(each["OS-EXT-STS:power_state"]));
     const stuck = servers.filter(({ status }) => !["ACTIVE", "PAUSED"].includes(status));
     if (stuck.length > 0)
@@ -135,11 +152,12 @@ class NovaHost {
         `${this.name} can't be emptied: ${stuck.map(({ id, status }) => `server ${id} is in ${status}`).join(", ")}. Fix: end that state, such as by \`openstack server unrescue\` or \`resize confirm\``,
       );
     say(`${this.name}: moving ${plural(servers.length, "VM")} away`);
-    for (const { id } of servers) {
+    for (const each of servers) {
+      const { id } = each;
       await this.api.ask("POST", "compute", `/servers/${id}/action`, {
-        "os-migrateLive": { host: null, block_migration: "auto" },
+        "os-migrateLive": { host: await this.destination(each), block_migration: "auto" },
       });
-      await eventually(`server ${id} on another host`, SERVER_SECONDS, async () => {
+      await eventually(`server ${id} on another host`, GUEST_SECONDS, async () => {
         const server = await this.api.get<Json>("compute", `/servers/${id}`, "server");
         if (server["OS-EXT-STS:task_state"] !== null) return undefined;
         if (server["OS-EXT-SRV-ATTR:host"] !== this.name) return true;
@@ -148,6 +166,25 @@ class NovaHost {
         );
       });
     }
+  }
+
+  /** Null if Nova may choose. */
+  private async destination({ flavor, id, image }: NovaServer): Promise<string | null> {
+    const { alike, api, name } = this;
+    if (!alike || (image === "" && flavor.ephemeral === 0)) return null;
+    const all = await api.get<NovaService[]>(
+      "compute",
+      "/os-services?binary=nova-compute",
+      "services",
+    );
+    const fit = all.filter(
+      ({ host, state, status }) => alike.includes(host) && state === "up" && status === "enabled",
+    );
+    if (fit.length === 0)
+      throw new Error(
+        `expected another compute host with disks like those of ${name} for server ${id}, got none. Fix: stop the server first`,
+      );
+    return fit[randomInt(fit.length)]!.host;
   }
 
   async update(changes: Json): Promise<void> {

@@ -50,6 +50,10 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "ceph.adjustHeartbeatGrace": false,
   // Its machine may lack KVM.
   "nova.virtType": "qemu",
+  // Few clients use it, and each process takes memory.
+  "nova.minApiProcesses": 1,
+  // No switch fails over there, and failovers are measured.
+  "instanceHa.silentSeconds": 8,
   // A container reports the whole machine's memory.
   "nova.reservedHostMemoryMiB": 512,
   // Its machine may lack the openvswitch kernel module.

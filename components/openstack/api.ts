@@ -25,7 +25,8 @@ interface Api extends Partial<Frontend> {
    * How uWSGI runs it in Debian's unit, by default with `workers.apiProcesses` and `workers.apiThreads`. Leave it out for an API that
    * is one of the `daemons`.
    */
-  readonly uwsgi?: Partial<Uwsgi> & Pick<Uwsgi, "program" | "unit">;
+  readonly uwsgi?: Partial<Uwsgi> &
+    Pick<Uwsgi, "program" | "unit"> & { readonly minProcesses?: (cloud: Cloud) => number };
 }
 
 interface ApiServiceArgs {
@@ -100,12 +101,12 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, ...app }) => [
+    ...mapped(programs, ({ ini, minProcesses, ...app }) => [
       ini,
       {
         content: uwsgiIni({
           account: name,
-          processes: cloud.workers.apiProcesses,
+          processes: Math.max(cloud.workers.apiProcesses, minProcesses?.(cloud) ?? 1),
           threads: cloud.workers.apiThreads,
           ...app,
         }),

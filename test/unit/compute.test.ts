@@ -1,6 +1,9 @@
 import test from "ava";
 import { Journal } from "../../components/core/journal";
 import { removedServices, stopContent } from "../../components/core/removal";
+import { parseFacts } from "../../components/guards/precheck/facts";
+import { judgeProcessors } from "../../components/guards/precheck/processors";
+import { disksByHost, hostsAlike } from "../../components/openstack/nova-compute/disks";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 
@@ -16,4 +19,36 @@ test("instance HA that is switched off stops where it was deployed, and nowhere 
   t.deepEqual(stops(false, "instance-ha-install-ctl1"), [["openstack-ha-instances.service"]]);
   t.deepEqual(stops(true, "instance-ha-install-ctl1"), []);
   t.deepEqual(stops(false), []);
+});
+
+test("the option config decides where a host keeps disks", (t) => {
+  const config = { "cmp2/nova.conf": { libvirt: { images_type: "qcow2" } } };
+  const mixed = parsedCloud({ ...development.options, config }, "dev");
+  t.deepEqual(disksByHost(mixed), { cmp1: "rbd:vms", cmp2: "qcow2" });
+  t.deepEqual(hostsAlike(mixed, "cmp1"), []);
+  t.is(hostsAlike(parsedCloud(development.options, "dev"), "cmp1"), undefined);
+});
+
+test("the precheck warns of processors between which servers can't migrate", (t) => {
+  const host = (vendor: string, model: string, flags: string) =>
+    parseFacts(
+      `@@ processor\nvendor_id\t: ${vendor}\nmodel\t\t: 85\nmodel name\t: ${model}\nflags\t\t: ${flags}\n@@ end\n`,
+      0,
+    );
+  const cmp1 = host("GenuineIntel", "Xeon E5", "sse avx2");
+  const newer = host("GenuineIntel", "Xeon Gold", "sse avx2 avx512f");
+  const found = (cmp2: typeof cmp1, config = {}): string => {
+    const cloud = parsedCloud({ ...development.options, config, nova: { virtType: "kvm" } }, "dev");
+    return judgeProcessors(cloud, { hosts: { cmp1, cmp2 }, bmcs: {} }, String)
+      .map((each) => each.found)
+      .join();
+  };
+  const custom = { "nova.conf": { libvirt: { cpu_mode: "custom", cpu_models: "Broadwell" } } };
+  t.is(found(cmp1), "");
+  t.is(
+    found(newer),
+    "servers of cmp2 (Xeon Gold) may not migrate live to cmp1 (Xeon E5), which lacks avx512f",
+  );
+  t.is(found(newer, custom), "");
+  t.regex(found(host("AuthenticAMD", "EPYC", "sse avx2"), custom), /between cmp1 .* and cmp2/);
 });

@@ -315,35 +315,52 @@ function nova(
     }),
   );
   for (const [id, status] of guests)
-    r.write(`host/guests/${id}`, JSON.stringify({ id, status, "OS-EXT-STS:task_state": null }));
+    r.write(
+      `host/guests/${id}`,
+      JSON.stringify({
+        id,
+        status,
+        image: { id: "debian" },
+        flavor: { ephemeral: 0 },
+        "OS-EXT-STS:power_state": status === "ACTIVE" ? 1 : 4,
+        "OS-EXT-STS:task_state": null,
+        "OS-EXT-STS:vm_state": status === "SHUTOFF" ? "stopped" : status.toLowerCase(),
+      }),
+    );
   fs.mkdirSync(r.at("host/guests"), { recursive: true });
   r.program(
     "curl",
     `host=${r.at("host")}
 args="$*"; url=\${*: -1}
-method=GET data=
+method=GET data= version=
 while (($#)); do
   case $1 in
   --request) method=$2; shift ;;
   --data) data=$2; shift ;;
+  --header) [[ $2 != OpenStack-API* ]] || version=" \${2##* }"; shift ;;
   --dump-header) printf 'X-Subject-Token: t\\r\\n' >"$2"; shift ;;
   esac
   shift
 done
 case "$method $url" in
 *auth/tokens) if rm $host/busy 2>/dev/null; then printf 502; else printf 201; fi; exit ;;
+"GET "*binary=nova-compute) cat $host/service $host/peers 2>/dev/null | jq -cs '{services: .}' ;;
+"GET "*source_compute=cmp2) cat $host/moving 2>/dev/null || echo '{"migrations": []}' ;;
+"GET "*"&uuid="*) if rm $host/guests/\${url##*=}; then echo '{"servers": [{"OS-EXT-STS:task_state": "migrating"}]}'; else echo '{"servers": []}'; fi ;;
+"GET "*servers/??) { cat $host/guests/\${url##*/} 2>/dev/null || echo '{"status": "SHUTOFF"}'; } | jq -c '{server: .}' ;;
+"GET "*type=migration*) echo '{"migrations": [{"instance_uuid": "f6"}]}' ;;
 "GET "*os-services*) jq -c '{services: [.]}' $host/service 2>/dev/null || echo '{"services": []}' ;;
 "GET "*servers/detail*) cat $host/guests/* 2>/dev/null | jq -cs '{servers: .}' ;;
 "GET "*VERIFY_RESIZE) cat $host/resized 2>/dev/null || echo '{"servers": []}' ;;
 "GET "*os-migrations*finished) echo '{"migrations": [{"instance_uuid": "d4"}, {"instance_uuid": "e5"}]}' ;;
 "GET "*os-migrations*) echo '{"migrations": [{"id": 7, "status": "'"$(cat $host/migration 2>/dev/null || echo completed)"'"}, {"id": 3, "status": "completed"}]}' ;;
 "GET "*agents*) echo '{"agents": [{"id": "g1"}, {"id": "g2"}]}' ;;
-"GET "*os-hypervisors*) echo '{"hypervisors": [{"id": "h20", "service": {"host": "cmp20"}}, {"id": "h2", "service": {"host": "cmp2"}}]}' ;;
+"GET "*os-hypervisors*) echo '{"hypervisors": [{"id": "h20", "service": {"host": "cmp20"}}, {"id": "h2", "host_ip": "address-of-cmp2", "service": {"host": "cmp2"}}]}' ;;
 "PUT "*os-services*)
   echo "PUT $data" >>$host/asked
   jq -c --argjson new "$data" '. + $new' $host/service >$host/service.new && mv $host/service.new $host/service ;;
 "POST "*)
-  echo "POST \${url##*servers/} $data" >>$host/asked
+  echo "POST \${url##*servers/} $data$version" >>$host/asked
   id=\${url#*servers/}; [[ -e $host/stay ]] || rm -f "$host/guests/\${id%/action}" ;;
 "DELETE "*) echo "DELETE \${url##*/}" >>$host/asked; rm -f $host/service ;;
 esac
@@ -358,13 +375,16 @@ esac
   return r;
 }
 
-async function drainStep(r: Room): Promise<unknown> {
+async function drainStep(r: Room, params: object = {}): Promise<unknown> {
   await r.secrets({ nova: "password-of-nova" });
   return step({
-    step: { service: "nova-compute", stage: "start", host: "cmp2", timeout: 60 },
+    step: { service: "nova-compute", stage: "start", host: "cmp2", timeout: 240 },
     params: {
       compute: NOVA,
+      alike: "all",
+      disks: "rbd:vms",
       guest_seconds: 2,
+      ...params,
       identity: "http://keystone",
       reason: "drained by openstack-ha",
       state: "drained",
@@ -376,11 +396,12 @@ async function drainStep(r: Room): Promise<unknown> {
 }
 
 serial(
-  "a host is drained: no new guests, those that run move, then nova-compute stops, and those that are off are taken over",
+  "a host is drained: no new guests, those that run move, those that are off migrate cold, and those in ERROR are taken over",
   async (t) => {
     const r = nova(t, [
       ["a1", "ACTIVE"],
       ["b2", "SHUTOFF"],
+      ["c3", "ERROR"],
     ]);
     const document = await drainStep(r);
     const checked = await r.check(document);
@@ -395,20 +416,22 @@ serial(
     const outcome = await r.apply(document);
     t.regex(
       said(outcome),
-      /^changed: disabled in Nova, moved 1 running servers, stopped nova-compute.service, moved 1 stopped servers, stopped ovn-controller.service/,
+      /^changed: disabled in Nova, moved 1 running servers, moved 1 stopped servers, stopped nova-compute.service, evacuated 1 servers, stopped ovn-controller.service/,
     );
     t.deepEqual(r.read("host/asked").trim().split("\n"), [
       'PUT {"status":"disabled","disabled_reason":"drained by openstack-ha"}',
-      'POST a1/action {"os-migrateLive": {"host": null, "block_migration": "auto"}}',
+      'POST a1/action {"os-migrateLive":{"host":null,"block_migration":"auto"}}',
+      'POST b2/action {"migrate":{}}',
+      'POST b2/action {"confirmResize":null}',
       'PUT {"forced_down": true}',
-      'POST b2/action {"evacuate": {}}',
+      'POST c3/action {"evacuate":{}}',
     ]);
     t.regex(said(await r.apply(document)), /^unchanged/);
   },
 );
 
 serial("a guest that somebody starts while its host is drained is not started twice", async (t) => {
-  const r = nova(t, [["b2", "SHUTOFF"]]);
+  const r = nova(t, [["b2", "ERROR"]]);
   r.write("host/alive", "b2\n");
   t.regex(
     said(await r.apply(await drainStep(r))),
@@ -443,6 +466,42 @@ serial("a guest that has not moved ends the step, and nothing is stopped", async
   t.false(fs.existsSync(r.at("host/stopped-nova-compute.service")));
 });
 
+const PEERS = ["cmp1", "cmp3"]
+  .map((host) => JSON.stringify({ host, state: "up", status: "enabled" }))
+  .join("\n");
+
+serial("draining never makes a new disk for a guest with a local one", async (t) => {
+  const broken = nova(t, [["c3", "ERROR"]]);
+  t.regex(
+    said(await broken.apply(await drainStep(broken, { disks: "qcow2" }))),
+    /server c3 .* its disk is on cmp2/,
+  );
+  t.false(fs.existsSync(broken.at("host/asked")));
+  const r = nova(t, [["b2", "SHUTOFF"]]);
+  r.write("host/peers", PEERS);
+  t.regex(
+    said(await r.apply(await drainStep(r, { alike: [], disks: "qcow2" }))),
+    /with disks like those of cmp2/,
+  );
+  t.false(fs.existsSync(r.at("host/asked")));
+  t.regex(said(await r.apply(await drainStep(r, { alike: ["cmp3"], disks: "qcow2" }))), /^changed/);
+  t.regex(r.read("host/asked"), /{"migrate":{"host":"cmp3"}}/);
+});
+
+serial(
+  "draining waits for the guest that an earlier run was moving, and confirms its cold migration",
+  async (t) => {
+    const r = nova(t, [["a1", "MIGRATING"]]);
+    r.write(
+      "host/moving",
+      JSON.stringify({ migrations: [{ instance_uuid: "a1", status: "running" }] }),
+    );
+    r.write("host/resized", JSON.stringify({ servers: [{ id: "f6" }] }));
+    t.regex(said(await r.apply(await drainStep(r, { guest_seconds: 50 }))), /^changed/);
+    t.deepEqual(r.read("host/asked").match(/POST.*/g), ['POST f6/action {"confirmResize":null}']);
+  },
+);
+
 async function novaStep(r: Room, computes: readonly string[]): Promise<unknown> {
   await r.secrets({ nova: "password-of-nova" });
   return step({
@@ -450,6 +509,7 @@ async function novaStep(r: Room, computes: readonly string[]): Promise<unknown> 
     params: {
       compute: NOVA,
       computes,
+      disks: computes.map((name) => (name === "cmp3" ? "qcow2" : "rbd:vms")),
       files: [],
       identity: "http://keystone",
       network: "http://neutron",
@@ -501,6 +561,57 @@ serial(
       /expected cmp2 to be drained .* got 1 servers on it/,
     );
     t.false(fs.existsSync(r.at("host/asked")));
+  },
+);
+
+serial(
+  "the guests of a removed host move only if it is off, and their disks are in Ceph and closed",
+  async (t) => {
+    const r = nova(t, [
+      ["a1", "ACTIVE"],
+      ["b2", "SHUTOFF"],
+    ]);
+    const { script, ...rest } = (await novaStep(r, ["cmp1", "cmp3"])) as { script: string };
+    const document = {
+      ...rest,
+      script: script.replace('wait_for 60 "the disk', 'wait_for 0 "the disk'),
+    };
+    const markDown = (reason: string | null): string =>
+      r.write(
+        "host/service",
+        JSON.stringify({
+          id: "s2",
+          host: "cmp2",
+          status: "disabled",
+          state: "down",
+          forced_down: true,
+          disabled_reason: reason,
+        }),
+      );
+    const refuses = async (why: RegExp): Promise<void> => {
+      t.regex(said(await r.apply(document)), why);
+      t.false(fs.existsSync(r.at("host/asked")));
+    };
+    r.write("host/peers", PEERS);
+    r.program("fping", "true");
+    markDown("openstack-ha: evacuated");
+    await refuses(/got 2 servers on it. Fix: if it is dead, cut its power/);
+    markDown(null);
+    await refuses(/expected cmp2 to be off, got an answer from address-of-cmp2/);
+    r.program("fping", "false");
+    r.program("rbd", `[[ $* != *b2_disk ]] && echo '{"watchers": []}'`);
+    await refuses(/expected the disk of server b2 in Ceph/);
+    r.program("rbd", `echo '{"watchers": [{"address": "qemu"}]}'`);
+    await refuses(/qemu has it open/);
+    r.program("rbd", `echo '{"watchers": []}'`);
+    t.regex(
+      said(await r.apply(document)),
+      /^changed: evacuated 2 servers of cmp2, forgot compute host cmp2/,
+    );
+    t.deepEqual(r.read("host/asked").match(/POST.*/g), [
+      'POST a1/action {"evacuate":{"host":"cmp1"}} 2.94',
+      'POST b2/action {"evacuate":{"host":"cmp1"}} 2.95',
+    ]);
   },
 );
 

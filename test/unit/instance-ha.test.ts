@@ -19,25 +19,44 @@ const PROGRAMS = {
   // A host that is switched on answers again.
   bmc: `while IFS= read -r line; do export "\${line?}"; done
 [ ! -e "$FOLDER/broken/$host" ] || { echo "$host" >"$FOLDER/asked"; exit 1; }
+[ ! -e "$FOLDER/slow" ] || { sleep 5; [ "$action" != off ] || sleep 60; }
+[ "$action" != off ] || [ -e "$FOLDER/wrong" ] || : >"$FOLDER/silent/$host"
 case $action in
 status) [ "$(cat "$FOLDER/power/$host")" = on ] || exit 2 ;;
 *) [ "$action" = off ] || rm -f "$FOLDER/silent/$host"; echo "$action" >"$FOLDER/power/$host" ;;
 esac`,
 };
 
+interface Special {
+  /** By server. */
+  readonly details?: Record<string, object>;
+  /** By host. */
+  readonly disks?: Record<string, string>;
+  readonly silentSeconds?: number;
+}
+
 class Cloud {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-instances-"));
   readonly program: ChildProcess;
   said = "";
 
-  constructor(t: ExecutionContext, servers: Record<string, string>) {
+  constructor(t: ExecutionContext, servers: Record<string, string>, special: Special = {}) {
+    this.write("details", JSON.stringify(special.details ?? {}));
+    const disks = {
+      ...Object.fromEntries(HOSTS.map((host) => [host, "rbd:vms"])),
+      ...special.disks,
+    };
     for (const name of ["bin", "silent", "reports", "broken", "power", "servers"])
       fs.mkdirSync(this.at(name), { recursive: true });
     for (const [name, script] of Object.entries(PROGRAMS))
       fs.writeFileSync(this.at(`bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     for (const host of HOSTS) this.write(`power/${host}`, "on\n");
     for (const [server, host] of Object.entries(servers)) this.write(`servers/${server}`, host);
-    const fence = (host: string) => ({ agent: this.at("bin/bmc"), parameters: { host } });
+    const fence = (host: string) => ({
+      agent: this.at("bin/bmc"),
+      parameters: { host },
+      seconds: 270,
+    });
     const hosts = Object.fromEntries(
       HOSTS.map((host) => {
         const storage = `${host}.storage`;
@@ -48,7 +67,15 @@ class Cloud {
     const witnesses = { gateways: ["cmp1.tunnel", "net1"], monitors: ["mon1", "mon2", "mon3"] };
     this.write(
       "config",
-      JSON.stringify({ cloud: {}, hosts, tunnel_network: "tunnel", vip: "vip", ...witnesses }),
+      JSON.stringify({
+        cloud: {},
+        disks,
+        hosts,
+        silent_seconds: special.silentSeconds ?? 8,
+        tunnel_network: "tunnel",
+        vip: "vip",
+        ...witnesses,
+      }),
     );
     for (const address of ["vip", "tunnel"]) this.write(address);
     this.program = spawn("python3", [PROGRAM, this.at("config")], {
@@ -88,6 +115,11 @@ class Cloud {
     await until(`${count} looks`, () => this.read("pings").split("cmp5.storage").length > count);
   }
 
+  /** Until a server is on none of the dead hosts cmp1 and cmp2. */
+  async escapes(server: string): Promise<void> {
+    await until(`${server} elsewhere`, () => /cmp[345]/.test(this.read(`servers/${server}`)));
+  }
+
   /** Until a file has that text. */
   async becomes(name: string, text: string): Promise<void> {
     await until(`${name}: ${text}`, () => this.read(name) === text);
@@ -95,15 +127,15 @@ class Cloud {
 }
 
 async function until(what: string, is: () => boolean): Promise<void> {
-  await eventually(what, 120, () => Promise.resolve(is() || undefined), 100);
+  await eventually(what, 240, () => Promise.resolve(is() || undefined), 100);
 }
 
 test("of two dead hosts none gets the other's servers, and both are switched on again", async (t) => {
   const cloud = new Cloud(t, { one: "cmp1", two: "cmp2", three: "cmp3" });
   cloud.write("silent/cmp1");
   cloud.write("silent/cmp2");
-  await cloud.becomes("servers/one", "cmp3");
-  await cloud.becomes("servers/two", "cmp3");
+  await cloud.escapes("one");
+  await cloud.escapes("two");
   for (const host of ["cmp1", "cmp2"]) {
     await cloud.becomes(`power/${host}`, "on");
     t.false(fs.existsSync(cloud.at(`silent/${host}`)));
@@ -177,7 +209,7 @@ test("a BMC that doesn't answer holds up no other host's servers", async (t) => 
   cloud.write("silent/cmp1");
   await until("a question to its BMC", () => fs.existsSync(cloud.at("asked")));
   cloud.write("silent/cmp2");
-  await cloud.becomes("servers/two", "cmp3");
+  await cloud.escapes("two");
   t.is(cloud.read("servers/one"), "cmp1");
 });
 
@@ -204,4 +236,85 @@ test("a server that takes long to start elsewhere is asked for once", async (t) 
   await cloud.becomes("servers/slow", "cmp2");
   await cloud.becomes("power/cmp1", "on");
   t.is(cloud.read("servers/slow"), "cmp2");
+});
+
+test("a host that can't be fenced is disabled, but neither forced down nor evacuated", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["cmp1.service", "actions", "broken/cmp1", "silent/cmp1"]) cloud.write(file);
+  await until("a word to Nova", () => cloud.read("cmp1.service") !== "");
+  t.like(JSON.parse(cloud.read("cmp1.service")), { is_forced_down: false, status: "disabled" });
+  t.is(cloud.read("actions"), "");
+  fs.rmSync(cloud.at("silent/cmp1"));
+  await until("cmp1 in service", () => cloud.said.includes("cmp1: in service again"));
+});
+
+test("a host that still answers when its BMC reports power off is not evacuated", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["actions", "wrong", "silent/cmp1.storage"]) cloud.write(file);
+  await until("a decision", () => cloud.said !== "");
+  t.regex(cloud.said, /cmp1 answers, but its BMC reports power off/);
+  await cloud.looks(3);
+  t.is(cloud.read("actions"), "");
+});
+
+test("a BMC may need 5 s to answer and 60 s to switch the power", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["slow", "silent/cmp1"]) cloud.write(file);
+  await until("a decision", () => cloud.said !== "");
+  t.regex(cloud.said, /^cmp1: .* switched off/);
+  await cloud.becomes("servers/one", "cmp2");
+});
+
+test("a host that is silent for less than silentSeconds stays on", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" }, { silentSeconds: 600 });
+  cloud.write("silent/cmp1");
+  await cloud.looks(12);
+  t.is(cloud.said, "");
+});
+
+/** A cloud whose host cmp1 has died with these servers, after the evacuation. */
+async function afterDeath(
+  t: ExecutionContext,
+  details: Record<string, object>,
+  disks: Record<string, string> = {},
+): Promise<Cloud> {
+  const servers = Object.fromEntries(Object.keys(details).map((name) => [name, "cmp1"]));
+  const cloud = new Cloud(t, servers, { details, disks });
+  for (const file of ["actions", "silent/cmp1"]) cloud.write(file);
+  await until("the end of the evacuation", () => cloud.said.includes("started on other hosts"));
+  return cloud;
+}
+
+test("a server with a local disk waits for its host", async (t) => {
+  const details = { local: {}, scratch: { image: {}, ephemeral: 1 }, volume: { image: {} } };
+  const cloud = await afterDeath(t, details, { cmp1: "qcow2", cmp2: "qcow2" });
+  t.is(cloud.read("actions"), "evacuate volume");
+  t.regex(cloud.said, /server local stays: no other host has its disks/);
+});
+
+test("a server with a disk in Ceph goes to a host that uses the same pool", async (t) => {
+  const cloud = await afterDeath(t, { one: {} }, { cmp2: "qcow2", cmp3: "rbd:fast", cmp5: "lvm" });
+  t.is(cloud.read("servers/one"), "cmp4");
+});
+
+test("a stopped server arrives stopped, also after an attempt that failed", async (t) => {
+  const cloud = await afterDeath(t, {
+    failed: { vm_state: "error", power_state: 4 },
+    off: { vm_state: "stopped", power_state: 4 },
+    ran: { vm_state: "error" },
+  });
+  t.is(cloud.read("actions"), "evacuate failed stopped\nevacuate off stopped\nevacuate ran");
+});
+
+test("the log names each server that stays, and none holds up the host's power", async (t) => {
+  const details = {
+    opted: { metadata: { HA_Enabled: "False" } },
+    rebuilt: { task_state: "rebuilding" },
+    rescued: { vm_state: "rescued" },
+    resized: { vm_state: "resized" },
+  };
+  const cloud = await afterDeath(t, details);
+  t.deepEqual(cloud.said.match(/\w+(?= stays: )/g), Object.keys(details));
+  await cloud.becomes("power/cmp1", "on");
+  t.is(cloud.read("actions"), "");
 });

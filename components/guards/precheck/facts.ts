@@ -52,6 +52,12 @@ export interface Ping {
   readonly mac?: string;
 }
 
+interface Processor {
+  readonly vendor: string;
+  readonly model: string;
+  readonly flags: readonly string[];
+}
+
 export interface HostFacts {
   /** Seconds that its clock is ahead of this machine's, as near as a connection tells. */
   readonly clockAhead: number;
@@ -61,6 +67,7 @@ export interface HostFacts {
   readonly os: { readonly id: string; readonly version: string; readonly name: string };
   readonly architecture: string;
   readonly virtualisation: boolean;
+  readonly processor?: Processor;
   readonly kvm: boolean;
   readonly openvswitch: boolean;
   readonly memoryMiB: number;
@@ -142,6 +149,7 @@ export function parseFacts(text: string, arrived: number): HostFacts {
     },
     architecture: first("architecture"),
     virtualisation: rows("cpu").length > 1,
+    ...(sections.has("processor") ? { processor: processor(rows("processor")) } : {}),
     kvm: first("kvm") === "yes",
     openvswitch: first("openvswitch") === "yes",
     memoryMiB: Math.floor(Number(/\d+/.exec(first("memory"))?.[0] ?? 0) / 1024),
@@ -187,6 +195,17 @@ function sectionsOf(text: string): Map<string, string[]> {
     else if (line.trim() !== "") current.push(line);
   }
   return sections;
+}
+
+/** The first entry of /proc/cpuinfo, on amd64 or arm64. */
+function processor(rows: readonly string[]): Processor {
+  const field = (names: string): string =>
+    new RegExp(`^(?:${names})\\s*: (.*)`, "m").exec(rows.join("\n"))?.[1] ?? "";
+  return {
+    vendor: field("vendor_id|CPU implementer"),
+    model: field("model name|CPU part"),
+    flags: field("flags|Features").split(" "),
+  };
 }
 
 /** `ip -d -o link show`. */

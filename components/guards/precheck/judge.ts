@@ -20,6 +20,7 @@ import {
   type Unreached,
 } from "./facts";
 import { judgeWatchdog, needsWatchdog } from "./watchdog";
+import { judgeProcessors } from "./processors";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -112,6 +113,7 @@ export function judge(
   }
   judgeIdentity(known);
   judgeClocks(known);
+  findings.push(...judgeProcessors(cloud, facts, keyOf));
   judgeAddresses(cloud, known);
   judgePaths(cloud, known, on);
   judgeBmcs(cloud, facts, known, on);

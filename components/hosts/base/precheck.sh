@@ -66,6 +66,8 @@ dpkg --print-architecture
 section cpu
 nproc
 grep -m 1 -owE 'vmx|svm' /proc/cpuinfo
+section processor
+sed '/^$/q' /proc/cpuinfo
 section kvm
 [[ ! -e /dev/kvm ]] || echo yes
 section openvswitch

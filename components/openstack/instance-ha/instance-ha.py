@@ -6,33 +6,38 @@ Usage: instance-ha.py FILE
 It runs on every controller and works on the one that has the internal VIP. A compute host that answers on none of its networks is switched
 off through its BMC. Nova then evacuates its servers, and the host is switched on again. Nova remembers how far that is: the reason why the
 host's service is disabled. Hosts that a person has disabled are left alone, and so are servers with the metadata HA_Enabled=False, as in
-Masakari.
+Masakari, and servers with disks on the host itself.
 
-A host that has lost only the storage network counts as dead after a minute: its servers can't use their disks. A host that has lost
+A host that has lost only the storage network counts as dead after a minute or more: its servers can't use their disks. A host that has lost
 only the tunnel network keeps running: its servers migrate live to other hosts.
 """
 
 import concurrent.futures
 import functools
 import json
+import random
 import subprocess
 import sys
 import time
 
-# Looks without an answer, one in two seconds, after which a host counts as dead.
-LOOKS = 4
+# So long does a look take while a host is silent.
+LOOK_SECONDS = 2
+# Looks without an answer on one network after which a host has lost it, unless `silent_seconds` is longer.
 STORAGE_LOOKS = 30
 TUNNEL_LOOKS = 10
 # Looks that a host gets to boot after a power cut of all: up to 20 minutes.
 BOOT_LOOKS = 600
 # So many hosts are evacuated at the same time.
 AT_ONCE = 10
-# Seconds for a BMC to switch the power, and for a server to start elsewhere.
+# Seconds in which a BMC that fails is asked again, and for a server to start elsewhere.
 POWER_SECONDS = 60
 SERVER_SECONDS = 600
 EVACUATING = "openstack-ha: evacuating"
 EVACUATED = "openstack-ha: evacuated"
+NOT_FENCED = "openstack-ha: not fenced, may still run"
 NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
+# Nova's power state of a server that is off. It outlasts an evacuation that found no room.
+SHUTDOWN = 4
 
 
 def log(text):
@@ -57,18 +62,51 @@ def quorate():
 def fence(host, action):
     """The agent's exit code; for `status` 0 is on, and 2 is off."""
     options = "".join(f"{key}={value}\n" for key, value in {**host["fence"]["parameters"], "action": action}.items())
-    return subprocess.run([host["fence"]["agent"]], input=options, text=True, check=False, timeout=60, capture_output=True).returncode
+    agent, seconds = host["fence"]["agent"], host["fence"]["seconds"]
+    try:
+        return subprocess.run([agent], input=options, text=True, check=False, timeout=seconds, capture_output=True).returncode
+    except subprocess.TimeoutExpired:
+        log(f"expected {agent} to end within {seconds} s, got no answer to {action}")
+        return 1
 
 
-def power(name, host, action):
+def power(name, host, action, wanted=lambda: True):
     end = time.monotonic() + POWER_SECONDS
     while time.monotonic() < end:
-        fence(host, action)
-        if fence(host, "status") == (0 if action == "on" else 2):
+        if not wanted():
+            return False
+        if fence(host, action) == 0 and fence(host, "status") == (0 if action == "on" else 2):
             return True
         time.sleep(1)
-    log(f"{name}: expected its BMC to report power {action} within {POWER_SECONDS} s, got none")
+    log(f"{name}: expected its BMC to report power {action}, got none")
     return False
+
+
+def only_volumes(server) -> bool:
+    return not server.image and not server.flavor.ephemeral
+
+
+def opted_out(server) -> bool:
+    return server.metadata.get("HA_Enabled", "").lower() == "false"
+
+
+class Destinations:
+    """Where the servers of a host can go. Nova would also choose a host that has just died, or one that doesn't see their disks."""
+
+    def __init__(self, source: str, services: dict, config: dict):
+        hosts, disks = config["hosts"], config["disks"]
+        cut = silent([host["storage"] for host in hosts.values()])
+        self.offered = {name for name, each in services.items() if name != source and each.status == "enabled" and each.state == "up"}
+        self.alive = self.offered - {name for name, host in hosts.items() if host["storage"] in cut}
+        self.alike = {name for name in self.alive if disks.get(name) == disks[source]}
+
+    def choose(self, server) -> dict | None:
+        """The part of a request that names the host: empty if Nova may choose, None if there is no host."""
+        fit = self.alive if only_volumes(server) else self.alike
+        if not fit:
+            return None
+        # If that one has no room, the next attempt may find another.
+        return {} if fit == self.offered else {"host": random.choice(sorted(fit))}
 
 
 class Nova:
@@ -87,35 +125,59 @@ class Nova:
         return answer.status_code == 200
 
     def servers(self, host):
-        found = self.compute.servers(all_projects=True, compute_host=host)
-        return [server for server in found if server.metadata.get("HA_Enabled", "").lower() != "false"]
+        return list(self.compute.servers(all_projects=True, compute_host=host))
 
-    def act(self, host, server, action):
-        answer = self.compute.post(f"/servers/{server.id}/action", json=action)
+    def act(self, host, server, action, microversion="2.90"):
+        answer = self.compute.post(f"/servers/{server.id}/action", json=action, microversion=microversion)
         if answer.status_code >= 400:
             log(f"{host}: server {server.id}: {answer.text[:200]}")
 
-    def migrate(self, host):
+    def migrate(self, host, config):
         """Nova moves the servers one after the other."""
+        destinations = Destinations(host, self.services(), config)
         for server in self.servers(host):
-            if server.vm_state in ("active", "paused") and not server.task_state:
-                self.act(host, server, {"os-migrateLive": {"host": None, "block_migration": "auto"}})
+            if server.vm_state in ("active", "paused") and not server.task_state and not opted_out(server):
+                if (where := destinations.choose(server)) is None:
+                    log(f"{host}: server {server.id} stays: no host in service can take its disks")
+                else:
+                    self.act(host, server, {"os-migrateLive": {"host": None, "block_migration": "auto", **where}})
 
-    def evacuate(self, host, vip):
+    def obstacle(self, host: str, server, disks: dict) -> str | None:
+        """Why a server has to wait for its host."""
+        if opted_out(server):
+            return "it has HA_Enabled=False"
+        if server.vm_state not in ("active", "stopped", "error"):
+            return f"Nova evacuates no server that is {server.vm_state}"
+        if server.task_state in ("deleting", "soft-deleting"):
+            return "it is being deleted"
+        if not only_volumes(server) and not (disks[host].startswith("rbd:") and list(disks.values()).count(disks[host]) > 1):
+            return f"no other host has its disks ({disks[host]})"
+        if (server.task_state or "").startswith("rebuild"):
+            moves = self.compute.get(f"/os-migrations?instance_uuid={server.id}&migration_type=evacuation").json()["migrations"]
+            if not any(move["status"] in ("accepted", "pre-migrating") for move in moves):
+                return "it was being rebuilt, so its disk may be incomplete"
+        return None
+
+    def evacuate(self, host, config):
         """Start the host's servers elsewhere, all at once, while this controller has the VIP. Those that fail are asked for again."""
         end = time.monotonic() + SERVER_SECONDS
-        asked = {}
+        asked, obstacles, stopped = {}, {}, set()
         while time.monotonic() < end:
-            if not has_address(vip):
+            if not has_address(config["vip"]):
                 return
-            left = [
-                server
-                for server in self.servers(host)
-                if server.vm_state in ("active", "stopped", "error") and server.task_state not in ("deleting", "soft-deleting")
-            ]
+            servers = self.servers(host)
+            for server in servers:
+                if server.id not in obstacles:
+                    obstacles[server.id] = self.obstacle(host, server, config["disks"])
+                    if obstacles[server.id]:
+                        log(f"{host}: server {server.id} stays: {obstacles[server.id]}")
+                    if server.vm_state == "stopped" or server.power_state == SHUTDOWN:
+                        stopped.add(server.id)
+            left = [server for server in servers if not obstacles[server.id]]
             if not left:
                 log(f"{host}: {len(asked)} servers started on other hosts")
                 return
+            destinations = None
             for server in left:
                 if server.id in asked:
                     # Nova ends the task a moment before it says that the server is elsewhere.
@@ -125,26 +187,47 @@ class Nova:
                 else:
                     # A task died with the host, but one that is rebuilt starts elsewhere already: another controller asked for it.
                     due = not (server.task_state or "").startswith("rebuild")
+                    if not due:
+                        asked[server.id] = time.monotonic()
                 if due:
-                    asked[server.id] = time.monotonic()
-                    self.act(host, server, {"evacuate": {}})
+                    destinations = destinations or Destinations(host, self.services(), config)
+                    if (where := destinations.choose(server)) is not None:
+                        asked[server.id] = time.monotonic()
+                        self.act(host, server, {"evacuate": where}, "2.95" if server.id in stopped else "2.90")
             # Each look costs Nova and Neutron a second on a small machine, and the servers start meanwhile.
             time.sleep(3)
         log(f"{host}: {len(left)} servers are still there after {SERVER_SECONDS} s: {', '.join(server.id for server in left[:5])}")
         for server in left:
-            # Nova starts no server in ERROR when the host is back.
+            # Nova starts no server in ERROR when the host is back. It goes by the power state, so one that was off stays off.
             if server.vm_state == "error":
                 self.act(host, server, {"os-resetState": {"state": "active"}})
 
 
-def rescue(nova, name, host, addresses, service, vip):
-    # Nova may have taken minutes to answer, and the host may be back.
-    if silent(addresses) != addresses or not power(name, host, "off"):
+def rescue(nova, name, addresses, service, config):
+    host = config["hosts"][name]
+
+    def is_lost() -> bool:
+        # Nova or the BMC may have taken minutes to answer, and the host may be back.
+        return silent(addresses) == addresses
+
+    # Nova hears of it only afterwards: to disable a host that counts as up, the API waits a minute for that host.
+    fenced = power(name, host, "off", is_lost)
+    if fenced and silent(host["addresses"]) != set(host["addresses"]):
+        log(f"{name} answers, but its BMC reports power off. Fix: check that it is the BMC of this host")
+        fenced = False
+    if not fenced:
+        service = nova.services()[name]
+        if is_lost() and in_service(service) and service.disabled_reason != NOT_FENCED:
+            nova.put(service, status="disabled", disabled_reason=NOT_FENCED)
         return
     log(f"{name}: no answer from {', '.join(sorted(addresses))}, switched off")
-    nova.evacuate(name, vip)
+    # For Nova, forced_down means that the host is fenced. `bring_back` ends this.
+    if not nova.put(service, status="disabled", disabled_reason=EVACUATING, forced_down=True):
+        log(f"{name}: expected Nova to mark it as down, got an error")
+        return
+    nova.evacuate(name, config)
     # The controller that has the VIP now goes on. If the BMC fails, the next look tries again.
-    if has_address(vip) and power(name, host, "on"):
+    if has_address(config["vip"]) and power(name, host, "on"):
         nova.put(service, status="disabled", disabled_reason=EVACUATED)
 
 
@@ -157,7 +240,7 @@ def bring_back(nova, name, service):
 
 def in_service(service):
     """Nova itself disables a host whose libvirt is gone, with a reason that begins with AUTO. Otherwise a person did."""
-    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, NO_TUNNEL, "AUTO: "))
+    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, NOT_FENCED, NO_TUNNEL, "AUTO: "))
 
 
 class Network:
@@ -169,13 +252,13 @@ class Network:
         self.cut = set()
         self.looks = {}
 
-    def look(self, hosts, unreachable, gone, witnesses):
+    def look(self, hosts, unreachable, gone, witnesses, limit):
         """The host that has long been silent here. If others or most witnesses are silent too, the network is at fault."""
         self.cut = {name for name, host in hosts.items() if host[self.name] in unreachable}
         others = set(witnesses) - {hosts[name][self.name] for name in self.cut}
         sure = len(self.cut) == 1 and not gone and len(silent(others)) < len(others) / 2
         self.looks = {name: self.looks.get(name, 0) + 1 for name in self.cut if sure}
-        return {name for name, count in self.looks.items() if count >= self.limit}
+        return {name for name, count in self.looks.items() if count >= max(limit, self.limit)}
 
 
 class Watch:
@@ -185,9 +268,8 @@ class Watch:
     pool = concurrent.futures.ThreadPoolExecutor(AT_ONCE)
     rescues = {}
 
-    def __init__(self, cloud, vip):
+    def __init__(self, cloud):
         self.cloud = cloud
-        self.vip = vip
         self.looks = {}
         self.storage = Network("storage", STORAGE_LOOKS)
         self.tunnel = Network("tunnel", TUNNEL_LOOKS)
@@ -200,23 +282,24 @@ class Watch:
         # After a power cut it answers minutes later than this begins to look.
         return Nova(self.cloud)
 
-    def migrate(self, name, service):
+    def migrate(self, name, service, config):
         # Nova records each attempt, also for a server that can't move.
         if in_service(service) and time.monotonic() > self.migrate_after.get(name, 0):
             log(f"{name}: no answer on the tunnel network, its servers migrate")
             self.nova.put(service, status="disabled", disabled_reason=NO_TUNNEL)
-            self.nova.migrate(name)
+            self.nova.migrate(name, config)
             self.migrate_after[name] = time.monotonic() + SERVER_SECONDS
 
     def look(self, config):
         hosts = config["hosts"]
+        limit = config["silent_seconds"] / LOOK_SECONDS
         addresses = [address for host in hosts.values() for address in host["addresses"]]
         tunnels = [host["tunnel"] for host in hosts.values()]
         # A controller without other roles needs no address on the tunnel network. It then reaches no host there.
         unreachable = silent(addresses + tunnels) if has_address(config["tunnel_network"]) else silent(addresses).union(tunnels)
         gone = {name for name, host in hosts.items() if unreachable.issuperset(host["addresses"])}
-        diskless = self.storage.look(hosts, unreachable, gone, config["monitors"])
-        isolated = self.tunnel.look(hosts, unreachable, gone, config["gateways"])
+        diskless = self.storage.look(hosts, unreachable, gone, config["monitors"], limit)
+        isolated = self.tunnel.look(hosts, unreachable, gone, config["gateways"], limit)
         # Without its other networks, a host can't send its servers away.
         isolated = {name for name in isolated if unreachable.isdisjoint(hosts[name]["addresses"])}
         self.migrate_after = {name: due for name, due in self.migrate_after.items() if name in isolated}
@@ -229,7 +312,7 @@ class Watch:
         for name in [name for name, each in self.rescues.items() if each.done()]:
             if error := self.rescues.pop(name).exception():
                 log(f"{name}: {type(error).__name__}: {error}")
-        dead = [name for name, count in self.looks.items() if (count >= LOOKS or name in diskless) and name not in self.rescues]
+        dead = [name for name, count in self.looks.items() if (count >= limit or name in diskless) and name not in self.rescues]
         new = [name for name, count in self.looks.items() if count == 1]
         if not dead and not new and time.monotonic() < self.asked + 10:
             return
@@ -237,7 +320,8 @@ class Watch:
         services = {name: service for name, service in self.nova.services().items() if name in hosts}
         self.reports.update({name: services[name].updated_at for name in new if name in services})
         for name, service in services.items():
-            network = {EVACUATING: self.storage, EVACUATED: self.storage, NO_TUNNEL: self.tunnel}.get(service.disabled_reason)
+            networks = {EVACUATING: self.storage, EVACUATED: self.storage, NOT_FENCED: self.storage, NO_TUNNEL: self.tunnel}
+            network = networks.get(service.disabled_reason)
             if network and name not in network.cut and name not in self.rescues:
                 bring_back(self.nova, name, service)
         if many:
@@ -247,7 +331,7 @@ class Watch:
         for name in [name for name in dead if name in services and in_service(services[name])]:
             report = services[name].updated_at
             # To disable a service counts as a report.
-            if name in diskless or report == self.reports.get(name) or services[name].disabled_reason == EVACUATING:
+            if name in diskless or report == self.reports.get(name) or services[name].disabled_reason in (EVACUATING, NOT_FENCED):
                 left.append(name)
             else:
                 log(f"{name} doesn't answer here, but has just reported to Nova: nothing is done")
@@ -255,15 +339,11 @@ class Watch:
         room = [name for name, service in services.items() if name not in lost and service.status == "enabled" and service.state == "up"]
         for name in isolated.intersection(services):
             if set(room) - isolated:
-                self.migrate(name, services[name])
+                self.migrate(name, services[name], config)
         if left and room and quorate():
-            # Nova takes a silent host for alive for a minute, and would start servers there. `bring_back` ends this.
-            for name in lost.intersection(services):
-                if in_service(services[name]):
-                    self.nova.put(services[name], status="disabled", disabled_reason=EVACUATING, forced_down=True)
             for name in left:
                 addresses = unreachable.intersection(hosts[name]["addresses"])
-                self.rescues[name] = self.pool.submit(rescue, self.nova, name, hosts[name], addresses, services[name], self.vip)
+                self.rescues[name] = self.pool.submit(rescue, self.nova, name, addresses, services[name], config)
 
 
 def main():
@@ -279,7 +359,7 @@ def main():
         try:
             # Its password may be new.
             if not watch or watch.cloud != config["cloud"]:
-                watch = Watch(config["cloud"], config["vip"])
+                watch = Watch(config["cloud"])
             watch.look(config)
         except Exception as error:  # pylint: disable=broad-except # such as an API that is down, too
             log(f"{type(error).__name__}: {error}")

@@ -2,7 +2,9 @@ import { hostsWith } from "../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import { programUnit, secret, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { fencingSeconds } from "../../hosts/fencing";
 import { monitors } from "../../shared/ceph-client/ceph-client";
+import { disksByHost } from "../nova-compute/disks";
 import { keystoneUrl } from "../oslo";
 
 const NAME = "openstack-ha-instances";
@@ -60,7 +62,7 @@ function files({ cloud, hosts }: Target): ServiceFiles {
     if (!fencing || !roles.includes("compute") || state !== "active") return [];
     const { agent, parameters } = fencing;
     const { management, storage, tunnel } = addresses;
-    const fence = { agent, parameters };
+    const fence = { agent, parameters, seconds: fencingSeconds(cloud) };
     return [[name, { addresses: [management, storage], fence, storage, tunnel }] as const];
   });
   const config = {
@@ -76,11 +78,13 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       interface: "internal",
       region_name: cloud.region,
     },
+    disks: disksByHost(cloud),
     gateways: hostsWith(cloud, "network")
       .filter(({ state }) => state !== "absent")
       .map(({ addresses }) => addresses.tunnel),
     hosts: Object.fromEntries(watched),
     monitors: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+    silent_seconds: cloud.instanceHa.silentSeconds * cloud.timeFactor,
     tunnel_network: cloud.networks.tunnel.cidr,
     vip: cloud.vips.internal,
   };

@@ -7,6 +7,7 @@ import { type Service, type ServiceFiles, type Target, tcp } from "../../core/se
 import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
+import { DISKS_IN_CEPH, disksOf, hostsAlike } from "./disks";
 import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
@@ -32,8 +33,8 @@ const WITHOUT_RESTART = [KNOWN_HOSTS, GUESTS, dropInPath("libvirt-guests")];
 /** The reason that Nova shows for a drained host. Only hosts that were disabled for it are enabled again. */
 const DRAINED = "drained by openstack-ha";
 /** Longest that a host has to be empty, and one guest to move; chosen. Run again, it goes on where it was. */
-const DRAIN_SECONDS = 3600;
-const GUEST_SECONDS = 600;
+const DRAIN_SECONDS = 4 * 3600;
+export const GUEST_SECONDS = 3600;
 
 function isDrained({ state }: Pick<HostConfig, "state">): boolean {
   return state === "drained";
@@ -172,7 +173,12 @@ function start(target: Target): StepContent {
 
 function drain({ cloud, host }: Target): StepContent {
   return {
-    ...withParams(check(cloud, host), { guest_seconds: GUEST_SECONDS, reason: DRAINED }),
+    ...withParams(check(cloud, host), {
+      alike: hostsAlike(cloud, host.name) ?? "all",
+      disks: disksOf(cloud, host),
+      guest_seconds: GUEST_SECONDS,
+      reason: DRAINED,
+    }),
     script: "nova-compute/drain.sh",
     timeout: DRAIN_SECONDS,
   };
@@ -277,8 +283,8 @@ function novaComputeConf(target: Target): IniSections {
       ...common.DEFAULT,
       compute_driver: "libvirt.LibvirtDriver",
       instances_path: "/var/lib/nova/instances",
-      // So that instance-ha sees in time that a host which it doesn't reach is alive.
-      report_interval: 5,
+      // So that instance-ha sees in time that a host which it doesn't reach is alive. Nova's own is 10.
+      report_interval: cloud.instanceHa.silentSeconds < 30 ? 5 : 10,
       reserved_host_memory_mb: cloud.nova.reservedHostMemoryMiB + controlPlaneMiB(target),
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
@@ -288,9 +294,10 @@ function novaComputeConf(target: Target): IniSections {
       cpu_mode: cloud.nova.virtType === "kvm" ? "host-model" : "none",
       disk_cachemodes: "network=writeback",
       images_rbd_ceph_conf: "/etc/ceph/ceph.conf",
-      images_rbd_pool: "vms",
-      images_type: "rbd",
+      ...DISKS_IN_CEPH,
       live_migration_inbound_addr: management,
+      // Slows down a server that changes its memory faster than the network copies it.
+      live_migration_permit_auto_converge: true,
       live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
       rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
       rbd_user: "cinder",

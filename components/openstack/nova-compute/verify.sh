@@ -4,10 +4,10 @@
 
 compute=$(param compute)
 
-# nova_api: a token for the functions below. They read answers as of Nova 2.53 (Pike).
+# nova_api: a token for the functions below. They read answers as of Nova 2.95, where evacuated servers arrive stopped.
 nova_api() {
   keystone_token "$(param identity)" nova nova service || return 1
-  printf 'header = "X-OpenStack-Nova-API-Version: 2.53"\n' >>"$STEP_DIR/token"
+  printf 'header = "X-OpenStack-Nova-API-Version: 2.95"\n' >>"$STEP_DIR/token"
 }
 
 # record: Nova's record of this host's service; nothing if there is none.

@@ -4,6 +4,7 @@ import { type IniSections, secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
+import { disksOf } from "../nova-compute/disks";
 import {
   accountSection,
   authtokenSection,
@@ -45,6 +46,7 @@ export const nova: Service = apiService({
         program: "nova-api-wsgi",
         preload: ["nova.api.openstack.compute.wsgi"],
         threads: 1,
+        minProcesses: (cloud) => cloud.nova.minApiProcesses,
       },
     },
     {
@@ -88,6 +90,8 @@ export const nova: Service = apiService({
       // This host's own: HAProxy may not have found it yet.
       compute: hostUrl(host.addresses.management, NOVA_PORT, "/v2.1"),
       computes: hostsWith(cloud, "compute").map(({ name }) => name),
+      // In the order of `computes`.
+      disks: hostsWith(cloud, "compute").map((each) => disksOf(cloud, each)),
       identity: keystoneUrl(cloud, "internal"),
       network: vipUrl(cloud, "internal", NEUTRON_PORT),
       southbound: ovnDatabase(cloud, "sb"),

@@ -2,6 +2,8 @@ import { z } from "zod";
 import { integer } from "../../config/primitives";
 import { account, type ServiceOptions } from "../../config/service-options";
 
+const USUAL_PROCESSES = 5;
+
 const nova = z
   .strictObject({
     virtType: z
@@ -10,6 +12,9 @@ const nova = z
         "How servers run: kvm in hardware, qemu in software. Default: kvm, or qemu on a hypervisor without KVM.",
       )
       .optional(),
+    minApiProcesses: integer(1, 64, USUAL_PROCESSES).describe(
+      "Processes of the compute API on each controller, if workers.apiProcesses is less. Each serves one request at a time, and attaching a volume can take minutes. Default 5.",
+    ),
     cpuAllocationRatio: z
       .number()
       .min(1)
@@ -28,5 +33,6 @@ export const options = {
   blocks: { nova: nova.prefault({}) },
   secrets: account("nova", "Nova"),
   // Two APIs use Nova's own database and two cells. Conductor and scheduler use two databases, the console proxy one.
-  connections: ({ api, daemon }) => 2 * 3 * api + 5 * daemon,
+  connections: ({ api, daemon }, settings: { nova: z.output<typeof nova> }) =>
+    3 * (2 * api + Math.max(0, settings.nova.minApiProcesses - USUAL_PROCESSES)) + 5 * daemon,
 } satisfies ServiceOptions;

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# nova, start: runs with its newest configuration. Then Nova forgets the compute hosts that are no longer in the plan.
+# nova, start: runs with its newest configuration. Then Nova forgets the compute hosts that are no longer in the plan. The servers
+# of a dead one move to other hosts first.
 
 mapfile -t files < <(param files)
 mapfile -t units < <(param units)
@@ -23,12 +24,104 @@ unplanned_computes() {
 
 delete() { api "$1" --max-time 60 --request DELETE --output /dev/null; }
 
+# servers_on HOST: one to a line.
+servers_on() {
+  api "$compute/servers/detail?all_tenants=1&host=$1" | jq -c '.servers[] | {id, image, ephemeral: .flavor.ephemeral,
+    state: ."OS-EXT-STS:vm_state", task: (."OS-EXT-STS:task_state" // ""), power: ."OS-EXT-STS:power_state"}'
+}
+
+# need_off HOST COUNT: no BMC can prove it, so the operator has to say it. The mark of instance HA doesn't count: it switches hosts on again.
+need_off() {
+  local address
+  api "$compute/os-services?binary=nova-compute&host=$1" |
+    jq -e '.services[0] | .forced_down and (.disabled_reason // "" | contains("openstack-ha") | not)' >/dev/null ||
+    fail "expected $1 to be drained before it leaves the list of hosts, got $2 servers on it. Fix: if it is dead, cut its power, run \`openstack compute service set --disable --down $1 nova-compute\`, then \`./cloud up\` again. Otherwise put it back with state: drained"
+  address=$(api "$compute/os-hypervisors/detail?hypervisor_hostname_pattern=$1" |
+    jq -er --arg host "$1" '.hypervisors[] | select(.service.host == $host).host_ip') ||
+    fail "expected Nova to know the address of $1, got none. Fix: run \`./cloud up\` again"
+  ! fping -q "$address" || fail "expected $1 to be off, got an answer from $address. Fix: cut its power, then run \`./cloud up\` again"
+}
+
+# is_closed IMAGE: no QEMU has it open. Ceph forgets a dead one after 30 s.
+is_closed() {
+  local watchers
+  watchers=$(timeout 20 rbd --id cinder status --format json "$1" | jq -r '[.watchers[].address] | join(" ")') || return 1
+  [[ -z $watchers ]] || {
+    echo "$watchers has it open. Fix: cut the power of that host"
+    return 1
+  }
+}
+
+# destination SERVER: the part of a request that names a host which sees its disk. Any other would make a new one from the image.
+destination() {
+  local id disk pool
+  id=$(jq -r .id <<<"$1")
+  disk=$(jq -r 'if .image != "" then "disk" elif .ephemeral > 0 then "disk.eph0" else "" end' <<<"$1")
+  [[ -n $disk ]] || {
+    echo '{}'
+    return
+  }
+  for pool in $(jq -r '[.disks[] | select(startswith("rbd:"))[4:]] | unique[]' "$STEP_DIR/params.json"); do
+    timeout 20 rbd --id cinder info "$pool/${id}_$disk" >/dev/null || continue
+    wait_for 60 "the disk of server $id closed" is_closed "$pool/${id}_$disk"
+    api "$compute/os-services?binary=nova-compute" | jq -c --slurpfile params "$STEP_DIR/params.json" --arg disks "rbd:$pool" '
+      [.services[] | select(.status == "enabled" and .state == "up") | {host}] |
+      map(select([.host, $disks] | IN($params[0] | [.computes, .disks] | transpose[]))) as $fit |
+      if $fit == . and . != [] then {} else $fit[] end' | shuf -n 1 | grep . ||
+      fail "expected a compute host in service for server $id, got none. Fix: see \`openstack compute service list\`"
+    return
+  done
+  fail "expected the disk of server $id in Ceph, got none. Fix: if it was on the dead host, delete the server, or let \`openstack server evacuate $id\` make a new disk from its image"
+}
+
+# evacuations HOST: the servers that another host is taking over.
+evacuations() {
+  api "$compute/os-migrations?source_compute=$1&migration_type=evacuation" |
+    jq -r '.migrations[] | select(.status | IN("accepted", "pre-migrating")).instance_uuid'
+}
+evacuations_ended() {
+  local moving
+  moving=$(evacuations "$1") || return 1
+  [[ -z $moving ]] || {
+    echo "server ${moving%%$'\n'*} is still moving. Fix: run \`./cloud up\` again"
+    return 1
+  }
+}
+
+# evacuate HOST COUNT: all of its servers, or none if one can't move.
+evacuate() {
+  local servers server stuck id version where silent="expected Nova to list the servers left on $1, got no answer. Fix: run \`./cloud up\` again"
+  need_off "$@"
+  # Those of an earlier run. Both waits fit into the time of the lock.
+  wait_for 120 "the end of the evacuations from $1" evacuations_ended "$1"
+  servers=$(servers_on "$1") || fail "$silent"
+  stuck=$(jq -rs 'map(select((.state | IN("active", "stopped", "error") | not) or (.task | test("migrat|resize|rebuild|delet"))) |
+    "\(.id) (\(if .task == "" then .state else .task end))")[:5] | join(", ")' <<<"$servers")
+  [[ -z $stuck ]] ||
+    fail "expected servers on $1 that Nova can evacuate, got $stuck. Fix: delete them, or make sure that they run on no other host and run \`openstack server set --state error SERVER\`"
+  while read -r server; do
+    [[ -n $server ]] || continue
+    where=$(destination "$server" </dev/null)
+    # From 2.95 on, it arrives stopped. The power state 1 is "running".
+    jq -r --arg where "$where" '[.id, if .state != "stopped" and .power == 1 then "2.94" else "2.95" end, $where] | @tsv' <<<"$server"
+  done <<<"$servers" >"$STEP_DIR/moves"
+  while read -r id version where; do
+    api "$compute/servers/$id/action" --max-time 60 --request POST --header "OpenStack-API-Version: compute $version" \
+      --header 'Content-Type: application/json' --data "{\"evacuate\":$where}" --output /dev/null ||
+      fail "expected Nova to evacuate server $id, got an error. Fix: see \`openstack server evacuate $id\`"
+  done <"$STEP_DIR/moves"
+  wait_for 360 "the end of the evacuations from $1" evacuations_ended "$1"
+  stuck=$(servers_on "$1" | jq -rs 'map(.id)[:5] | join(", ")') || fail "$silent"
+  [[ -z $stuck ]] ||
+    fail "expected the servers of $1 on other hosts, got $stuck still there. Fix: check that other hosts have room, then run \`./cloud up\` again"
+}
+
 # forget NAME ID STATUS STATE: in Nova, Placement, OVN and Neutron. Not while anything depends on it.
 forget() {
   local left provider agents agent drain="put it back with state: drained, run \`./cloud up\`, then remove it"
   left=$(api "$compute/servers/detail?all_tenants=1&host=$1" | jq '.servers | length') ||
     fail "expected Nova to list the servers left on $1, got no answer from its API. Fix: run \`./cloud up\` again"
-  ((left == 0)) || fail "expected $1 to be drained before it leaves the list of hosts, got $left servers on it. Fix: $drain"
+  ((left == 0)) || change "evacuated $left servers of $1" evacuate "$1" "$left" </dev/null
   [[ $3 == disabled || $4 == down ]] ||
     fail "expected $1 to be drained before it leaves the list of hosts, got it in service. Fix: $drain"
   # A migration that never ended leaves allocations in Placement. They would keep its record of the host, and the name from a new host.

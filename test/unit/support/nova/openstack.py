@@ -1,8 +1,13 @@
-"""Nova as far as instance-ha.py needs it: FOLDER/servers has a file for each server, with the name of its host."""
+"""Nova as far as instance-ha.py needs it: FOLDER/servers has a file for each server, with the name of its host.
+
+FOLDER/details has what is special about servers, in JSON. FOLDER/HOST.service gets what was last said of a host.
+"""
 
 import os
+import pathlib
 import time
 import types
+from json import dumps, loads
 
 FOLDER = os.environ["FOLDER"]
 SERVERS = os.path.join(FOLDER, "servers")
@@ -15,6 +20,14 @@ SERVICES = {
 # A slow server's task takes this many seconds. Only a second later it is on the other host.
 SLOW = 22
 asked = {}
+DETAILS = loads(pathlib.Path(FOLDER, "details").read_text(encoding="utf-8"))
+
+
+def described(server, task):
+    usual = {"metadata": {}, "vm_state": "active", "task_state": task, "power_state": 1, "image": {"id": "debian"}, "ephemeral": 0}
+    found = types.SimpleNamespace(id=server, **{**usual, **DETAILS.get(server, {})})
+    found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral)
+    return found
 
 
 def host_of(server):
@@ -34,10 +47,13 @@ class Compute:
                 self.move(server)
         found = [server for server in sorted(os.listdir(SERVERS)) if host_of(server) == compute_host]
         tasks = {server: "rebuild_spawning" for server, since in asked.items() if time.monotonic() < since + SLOW}
-        return [types.SimpleNamespace(id=server, metadata={}, vm_state="active", task_state=tasks.get(server)) for server in found]
+        return [described(server, tasks.get(server)) for server in found]
 
-    def move(self, server):
-        host = next(name for name, service in SERVICES.items() if service.status == "enabled" and not service.is_forced_down)
+    def get(self, _):
+        return types.SimpleNamespace(json=lambda: {"migrations": []})
+
+    def move(self, server, host=None):
+        host = host or next(name for name, service in SERVICES.items() if service.status == "enabled" and not service.is_forced_down)
         with open(os.path.join(SERVERS, server), "w", encoding="utf-8") as file:
             file.write(host)
 
@@ -47,12 +63,13 @@ class Compute:
         service.status = json.get("status", service.status)
         service.disabled_reason = json.get("disabled_reason", service.disabled_reason)
         service.updated_at = time.monotonic()
+        pathlib.Path(FOLDER, f"{service.host}.service").write_text(dumps(vars(service)), encoding="utf-8")
         return types.SimpleNamespace(status_code=200)
 
-    def post(self, path, json):
+    def post(self, path, json, microversion="2.90"):
         server = path.split("/")[2]
         with open(os.path.join(FOLDER, "actions"), "a", encoding="utf-8") as file:
-            print(*json, server, file=file)
+            print(*json, server, *(["stopped"] if microversion == "2.95" else []), file=file)
         if os.path.exists(os.path.join(FOLDER, "full")):
             return types.SimpleNamespace(status_code=400, text="no valid host")
         if server.startswith("slow"):
@@ -60,7 +77,7 @@ class Compute:
                 os.remove(os.path.join(SERVERS, server))
             asked[server] = time.monotonic()
         else:
-            self.move(server)
+            self.move(server, next(iter(json.values())).get("host"))
         return types.SimpleNamespace(status_code=200)
 
 

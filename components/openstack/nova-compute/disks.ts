@@ -1,0 +1,39 @@
+import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { once } from "../../config/once";
+import { operatorOptions } from "../../core/options";
+import { type IniSections, merged } from "../../core/render";
+
+/**
+ * Where compute hosts keep the disks of servers that boot from an image. The option `config` can change that for each host. Nova
+ * doesn't compare it: if a server's new host doesn't find its disk, it makes a new one from the image.
+ */
+
+export const DISKS_IN_CEPH = { images_rbd_pool: "vms", images_type: "rbd" } as const;
+
+/** What the operator has set in the section libvirt of a host's nova.conf. */
+export function libvirtOptions(
+  cloud: Cloud,
+  host: Pick<HostConfig, "name" | "roles">,
+): IniSections[string] {
+  return merged(operatorOptions(cloud, host, "nova.conf")).libvirt ?? {};
+}
+
+/** `rbd:POOL`, or Nova's name for a kind of local disks, such as `qcow2`. */
+export function disksOf(cloud: Cloud, host: Pick<HostConfig, "name" | "roles">): string {
+  const options: IniSections[string] = { ...DISKS_IN_CEPH, ...libvirtOptions(cloud, host) };
+  const type = String(options.images_type);
+  return type === "rbd" ? `rbd:${String(options.images_rbd_pool)}` : type;
+}
+
+/** `disksOf` each compute host, by its name. */
+export const disksByHost = once((cloud: Cloud): Readonly<Record<string, string>> =>
+  Object.fromEntries(hostsWith(cloud, "compute").map((host) => [host.name, disksOf(cloud, host)])),
+);
+
+/** The other hosts that keep disks like this one. Undefined if all do: Nova may then choose. */
+export function hostsAlike(cloud: Cloud, name: string): string[] | undefined {
+  const disks = disksByHost(cloud);
+  const others = Object.keys(disks).filter((each) => each !== name);
+  const alike = others.filter((each) => disks[each] === disks[name]);
+  return alike.length < others.length ? alike : undefined;
+}
