@@ -1,6 +1,5 @@
 import test from "ava";
 import { cleanUp } from "../../cli/operations/tempest-cleanup";
-import type { State } from "../../components/core/state";
 import { removeLeftovers } from "../../components/guards/leftovers";
 import { apiWith } from "./support/api";
 
@@ -96,6 +95,6 @@ test("a leftover is found on a later page, and never in another project or domai
       inputs: { name: "x", external: true },
     },
   }));
-  await removeLeftovers("owners", { pending, resources: [] } as State, () => Promise.resolve(api));
+  await removeLeftovers("owners", { pending, resources: [] }, () => Promise.resolve(api));
   t.deepEqual(changes, ["DELETE /v2.0/networks/admin", "DELETE /users/default"]);
 });
