@@ -171,7 +171,7 @@ config:
   openstack-ha:memcached: {memoryMiB: 1024}
   openstack-ha:keystone: {processes: 8}
   openstack-ha:workers: {apiProcesses: 6, rpc: 4}
-  openstack-ha:ceph: {placementGroups: 64, osdMemoryMiB: 4096}
+  openstack-ha:ceph: {failureDomain: rack, placementGroups: 64, osdMemoryMiB: 4096}
   # Name servers that servers (VMs) get by DHCP.
   openstack-ha:neutron: {nameservers: [203.0.113.2, 203.0.113.3]}
   openstack-ha:content:

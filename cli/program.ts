@@ -19,7 +19,7 @@ export function forThisStack(message: string, stack = process.env.STACK ?? "dev"
   if (stack === "dev") return message;
   const groups = program.commands.filter(({ commands }) => commands.length > 0);
   const names = groups.map((each) => each.name()).join("|");
-  const suggested = `\\./cloud ((${names}) \\w+|(?!(${names})\\b)\\w+)\\b(?![^;\`\\n]* -s )`;
+  const suggested = `\\./cloud ((${names}) [\\w-]+(?!-)|(?!(${names})\\b)\\w+)\\b(?![^;\`\\n]* -s )`;
   return message.replace(new RegExp(suggested, "g"), `$& -s ${stack}`);
 }
 
@@ -168,10 +168,19 @@ command("ssh <host> [command...]", "log in to a host, or run a command there").p
 
 program.commandsGroup("Operate:");
 const host = group("host", "drain, activate, reboot or replace a host");
-command("drain <name>", "move its servers away and stop its services at the next up", host);
+command(
+  "drain <name>",
+  "move its servers and data away and stop its services at the next up",
+  host,
+);
 command("activate <name>", "put it back in service at the next up", host);
 command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
 command("replace <name>", "deploy it as a new machine at the next up", host);
+command(
+  "replace-disk <name> [old] [new]",
+  "give Ceph a new disk at the next up; name the paths if they differ",
+  host,
+);
 const lab = group("lab", "the hosts of a lab");
 command("power", "cut a host's power, or restore it. Fencing may restore it too", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))

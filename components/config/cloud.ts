@@ -68,6 +68,7 @@ export interface HostConfig {
   readonly state: Settings["hosts"][number]["state"];
   /** Starts at 1; raised by one for each reinstallation. */
   readonly rebuild: number;
+  readonly replacedDisks: number;
   readonly addresses: Readonly<Record<NetworkName, string>>;
   readonly ssh: SshAccess;
   /** Each controller has one, except a virtual machine. */

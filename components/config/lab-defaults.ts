@@ -44,6 +44,8 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "ceph.heartbeatGraceSeconds": 5,
   // Failovers are measured there.
   "ceph.monitorLeaseSeconds": 2,
+  // Failovers are measured there.
+  "ceph.fastFailover": true,
   // Its monitors are on the machine's own disk, with everything else.
   "ceph.monitorFreePercent": 5,
   // Its OSDs are never busy for long.

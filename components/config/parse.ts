@@ -243,6 +243,7 @@ function hostConfig(
     failureDomain: host.failureDomain ?? name,
     state: host.state,
     rebuild: host.rebuild,
+    replacedDisks: host.replacedDisks,
     addresses,
     ssh: {
       address: host.ssh?.address ?? addresses.management,

@@ -199,11 +199,14 @@ const host = z.strictObject({
   state: z
     .enum(["active", "drained", "absent"])
     .describe(
-      "`drained` moves the servers (VMs) of a compute host to others and stops its services, so that you can remove it. `absent` leaves out a host that is away for repair. Default active.",
+      "`drained` moves the servers (VMs) of a compute host, or the data of a storage host, to others and stops its services, so that you can remove it. `absent` leaves out a host that is away for repair. Default active.",
     )
     .default("active"),
   rebuild: integer(1, 1000, 1).describe(
     "`./cloud host replace` raises it, to reinstall a lost host. Default 1.",
+  ),
+  replacedDisks: integer(0, 100000, 0).describe(
+    "`./cloud host replace-disk` raises it, so that `up` looks for a new disk at an old path. Default 0.",
   ),
   addresses: each(
     networkNames,

@@ -6,6 +6,7 @@ import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
 import { minimumSeedLength } from "./schema";
+import { checkPlacement } from "./storage";
 import { checkTls } from "./tls";
 import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
@@ -32,6 +33,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkLibvirt(candidate, report);
   checkFencing(candidate, report);
   checkStore(candidate, report);
+  checkPlacement(candidate, report);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
   checkConnections(candidate, report, warn);
   checkHeartbeats(candidate, warn);
@@ -178,11 +180,11 @@ function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): v
 /** Guests have to go somewhere, and nobody may take out what others count on. */
 function checkDrained({ hosts, allHosts }: Candidate, report: Report): void {
   for (const { index, name, roles, state } of hosts) {
-    const others = roles.filter((role) => role !== "compute");
+    const others = roles.filter((role) => role !== "compute" && role !== "storage");
     if (state === "drained" && others.length > 0) {
       report(
         `hosts[${index}].state`,
-        `${name} has the role ${others.join(" and ")}, and only compute hosts can be drained`,
+        `${name} has the role ${others.join(" and ")}, and only compute and storage hosts can be drained`,
         "set it to active",
       );
     }

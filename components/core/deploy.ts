@@ -85,8 +85,10 @@ export class Deployment {
         : undefined;
     for (const host of hosts) {
       const isAbsent = host.state === "absent";
-      const drained = whole && host.state === "drained" ? this.on("nova-compute.start") : undefined;
-      new Member(host, isAbsent ? [] : this.ready(host), drained?.get(host.name), inCloud);
+      const drains =
+        host.state === "drained" ? (["nova-compute.start", "ceph.start"] as const) : [];
+      const drained = drains.flatMap((name) => this.on(name).get(host.name) ?? []);
+      new Member(cloud, host, isAbsent ? [] : [...this.ready(host), ...drained], inCloud);
     }
     const ends = servicesIn(cloud).flatMap((each) =>
       this.onAll(stepName(each, stagesOf(each).at(-1)!)),

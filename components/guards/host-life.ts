@@ -1,7 +1,9 @@
-import { hostOfMember, MEMBER, type MemberRecord } from "../hosts/members";
+import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
-import { isUnreached, onHost } from "../access/ssh";
+import { isRemovable } from "../config/storage";
+import { isLost } from "./storage-life";
+import { onHost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
 
@@ -10,6 +12,8 @@ import { plural } from "../core/text";
 /** What the stack's state knows of a host. */
 export interface KnownHost extends MemberRecord {
   readonly name: string;
+  /** Pulumi would refuse to delete it. */
+  readonly protect?: true;
 }
 
 export interface HostLife {
@@ -25,15 +29,16 @@ const COUNTED = ["controller", "storage"] as const;
 /** Services that need a majority of the controllers. */
 const BY_MAJORITY: readonly string[] = ["pacemaker", "mariadb", "rabbitmq", "ovn"];
 
-const JOINS = ". It joins the clusters of the others. This was tested with controllers only";
+const JOINS = ". It joins the clusters of the others";
 
 /** The hosts of a state, by name. */
 export function knownHosts(resources: readonly ResourceState[]): KnownHost[] {
   return resources
     .filter(({ type, outputs }) => type === MEMBER && outputs?.roles !== undefined)
-    .map(({ urn, outputs }) => ({
+    .map(({ urn, outputs, protect }) => ({
       ...(outputs as unknown as MemberRecord),
       name: hostOfMember(nameOf(urn)),
+      ...(protect ? { protect } : {}),
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -41,7 +46,7 @@ export function knownHosts(resources: readonly ResourceState[]): KnownHost[] {
 /** What a configuration makes of the hosts that there are. Pure. */
 export function hostLife(
   known: readonly KnownHost[],
-  { backend, hosts }: Pick<Cloud, "backend" | "hosts">,
+  { backend, ceph, hosts }: Pick<Cloud, "backend" | "ceph" | "hosts">,
 ): HostLife {
   // A stack that was never deployed, or not with a program that notes its hosts.
   if (known.length === 0) return { lines: [], refusals: [], rebuilt: [] };
@@ -72,13 +77,35 @@ export function hostLife(
   for (const host of hosts) {
     const former = before.get(host.name);
     if (former === undefined || former.state === host.state) continue;
+    const moves = [
+      ...(host.roles.includes("compute")
+        ? [`its servers (VMs) move to ${others(host, "compute")}`]
+        : []),
+      ...(host.roles.includes("storage")
+        ? [`Ceph moves its data to ${others(host, "storage")}`]
+        : []),
+    ];
     lines.push(
       host.state === "drained"
-        ? `${host.name} will be drained: its servers (VMs) move to ${others(host, "compute")}, then its services stop`
+        ? `${host.name} will be drained: ${moves.join(", ")}, then its services stop`
         : host.state === "absent"
           ? `${host.name} is absent: it is left out until it is back`
           : `${host.name} will be in service again`,
     );
+  }
+  for (const host of hosts) {
+    const former = before.get(host.name);
+    if (!former?.roles.includes("storage")) continue;
+    const rack = rackOf({ ceph }, host);
+    if (rack !== former.rack)
+      lines.push(
+        `${host.name} ${rack ? `moves to the rack ${rack}` : "leaves its rack"} in Ceph, which moves data`,
+      );
+    for (const disk of former.disks ?? [])
+      if (!host.disks.includes(disk))
+        lines.push(
+          `${host.name} gives up ${disk}: Ceph copies its data to other disks, then removes its OSD`,
+        );
   }
   for (const { id, name } of hosts) {
     const former = before.get(name)?.id ?? id;
@@ -109,25 +136,34 @@ export function hostLife(
       lines.push(`${host.name} is removed`);
       continue;
     }
+    if (host.state === "absent" && isRemovable(host) && !host.protect) {
+      const data = host.roles.includes("storage")
+        ? ": Ceph restores its copies from the others"
+        : "";
+      lines.push(`${host.name} is removed as dead${data}`);
+      continue;
+    }
     const roles = host.roles.join(", ");
+    const lost = host.roles.includes("compute") ? "servers (VMs)" : "copies of data";
     refusals.push(
-      isCounted(host)
-        ? `hosts: ${host.name} (${roles}) can't be removed: the others need it for their majority or for copies of data. Fix: put it back. If it is lost, run \`./cloud host replace ${host.name}\``
-        : host.roles.includes("compute")
-          ? `hosts: ${host.name} can't be removed before it is drained: its servers (VMs) would be lost. Fix: put it back, run \`./cloud host drain ${host.name}\` and \`./cloud up\`, then remove it`
+      isRemovable(host)
+        ? `hosts: ${host.name} can't be removed before it is drained: its ${lost} would be lost. Fix: put it back, run \`./cloud host drain ${host.name}\` and \`./cloud up\`, then remove it. If it is dead, set state: absent instead of draining it`
+        : host.roles.includes("controller")
+          ? `hosts: ${host.name} (${roles}) can't be removed: the others need it for their majority or for copies of data. Fix: put it back. If it is lost, run \`./cloud host replace ${host.name}\``
           : `hosts: ${host.name} (${roles}) can't be removed: no other host takes over its gateways yet. Fix: put it back`,
     );
   }
   for (const host of rebuilt) {
-    const parts = [`${host.name} is reinstalled: the data on its disks is lost`];
-    if (host.roles.includes("controller")) {
+    const parts = [`${host.name} is reinstalled: the data on its system disk is lost`];
+    if (host.roles.includes("controller") && others(host, "controller") === "") {
+      parts.push("it is the only controller, so OpenStack's databases are lost too");
+    } else if (host.roles.includes("controller")) {
       const all = hosts.filter(({ roles }) => roles.includes("controller")).length;
       parts.push(
         `quorum: ${all - 1} of ${all} controllers are left until it is back (${others(host, "controller")}), and ${spare(all - 1, all)}`,
       );
     }
-    if (host.roles.includes("storage"))
-      parts.push(`data: Ceph copies it again from ${others(host, "storage")}`);
+    if (host.roles.includes("storage")) parts.push("data: it adopts the OSDs on its Ceph disks");
     if (host.roles.includes("network"))
       parts.push(
         `gateways: ${others(host, "network") || "no host"} ${others(host, "network").includes(",") ? "carry" : "carries"} floating IPs and routers until it is back`,
@@ -147,7 +183,9 @@ export function hostLife(
       );
   }
   const changing = [...rebuilt, ...added].filter(isCounted).map(({ name }) => name);
-  if (rebuilt.filter(isCounted).length > 0 && changing.length > 1)
+  // Storage hosts keep their data, so several may be reinstalled: storage-life.ts asks Ceph.
+  const controllers = rebuilt.filter(({ roles }) => roles.includes("controller"));
+  if (controllers.length > 1 || (rebuilt.some(isCounted) && added.some(isCounted)))
     refusals.push(
       `${changing.join(" and ")} can't be reinstalled or added at the same time: the cloud could lose its majority, or the last copy of data. Fix: do one, wait until \`./cloud status\` is healthy, then the next`,
     );
@@ -177,7 +215,10 @@ export async function objections(cloud: Cloud, host: HostConfig): Promise<string
       ({ host: where, service, detail }) =>
         `${where} ${service}: ${detail}. Fix: repair that first`,
     );
-  if (host.roles.includes("controller")) {
+  if (
+    host.roles.includes("controller") &&
+    staying.some(({ roles }) => roles.includes("controller"))
+  ) {
     const state = await nodeState(staying, stack, host.name);
     if (state !== "offline") {
       wrong.push(
@@ -186,13 +227,6 @@ export async function objections(cloud: Cloud, host: HostConfig): Promise<string
           : `${host.name} is ${state} in Pacemaker. Fix: switch it off first, so that the others take over`,
       );
     }
-  }
-  if (host.roles.includes("storage")) {
-    const left = await inactive(staying, stack);
-    if (left !== "0")
-      wrong.push(
-        `${left} of Ceph's placement groups are not active, and ${host.name} may have the only copy. Fix: bring back the other storage hosts first`,
-      );
   }
   if (host.roles.includes("compute")) {
     const guests = await runningGuests(host, cloud);
@@ -212,9 +246,7 @@ async function runningGuests(host: HostConfig, { backend, stack }: Cloud): Promi
     return names.split("\n").filter(Boolean);
   } catch (error) {
     const { message } = error as Error;
-    // On bare metal nothing is deleted, and new hardware has another host key.
-    if (isUnreached(error) && (backend === "inventory" || /timed out|no route/i.test(message)))
-      return [];
+    if (isLost({ backend }, error)) return [];
     throw new Error(
       `expected a list of the servers (VMs) on ${host.name}, got ${message}. Fix: run \`./cloud credentials\`. If the host is lost, switch it off`,
       { cause: error },
@@ -234,20 +266,8 @@ export async function nodeState(
   return node.includes('online="true"') ? "online" : "offline";
 }
 
-async function inactive(hosts: readonly HostConfig[], stack: string): Promise<string> {
-  const answer = await askAny(hosts, "storage", stack, "timeout 20 ceph --format json status");
-  const { pgmap } = JSON.parse(answer) as {
-    pgmap: { pgs_by_state?: { state_name: string; count: number }[] };
-  };
-  return String(
-    (pgmap.pgs_by_state ?? [])
-      .filter(({ state_name: state }) => !state.startsWith("active"))
-      .reduce((sum, { count }) => sum + count, 0),
-  );
-}
-
 /** The first of these hosts that answers. */
-async function askAny(
+export async function askAny(
   hosts: readonly HostConfig[],
   role: HostConfig["roles"][number],
   stack: string,

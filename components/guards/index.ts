@@ -12,6 +12,7 @@ import type { State } from "../core/state";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { certificateKey, checkPair } from "./certificate";
+import { deadHosts, removalObjections } from "./dead-hosts";
 import { firstServers } from "./first-server";
 import { healthWithin, table as healthTable } from "./health";
 import { type HostLife, hostLife, type KnownHost, knownHosts, objections } from "./host-life";
@@ -21,6 +22,7 @@ import { lostSeed, PHASE, REFUSED } from "./messages";
 import { precheck, table as findingsTable } from "./precheck";
 import { violations } from "./rules";
 import { healthySeconds, type Skippable, skipped } from "./skip";
+import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
 
 /** The program has no terminal to ask for its width. */
@@ -124,7 +126,11 @@ export class Guards {
       refuse([
         `the project ${owner} has a lab named ${stack} on this machine. Fix: destroy that lab, or use a stack with another name and other networks`,
       ]);
-    const off = [...this.life.rebuilt, ...hosts.filter(({ state }) => state === "absent")];
+    const off = [
+      ...this.life.rebuilt,
+      ...deadHosts(this.known, this.cloud),
+      ...hosts.filter(({ state }) => state === "absent"),
+    ];
     const done = await collect(scriptPath("lab/lab"), [
       "resume",
       stack,
@@ -144,18 +150,19 @@ export class Guards {
       );
   }
 
-  /** A host is reinstalled only if the others can do without it. */
+  /** A host is reinstalled, or removed as dead, only if the others can do without it. */
   private async checkQuorum(outputs: Outputs): Promise<void> {
     const { cloud, life } = this;
-    if (life.rebuilt.length === 0) return;
+    const dead = deadHosts(this.known, cloud);
+    if (life.rebuilt.length + dead.length === 0) return;
     // Those of the last update are better: this one may rotate the keys.
     if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
-    const reasons: string[] = [];
-    for (const host of life.rebuilt)
-      reasons.push(
-        ...(await objections(cloud, host).catch((error: unknown) => [(error as Error).message])),
-      );
-    refuse(reasons);
+    const asked = [
+      ...life.rebuilt.map((host) => objections(cloud, host)),
+      storageObjections(cloud, life.rebuilt),
+      ...dead.map((host) => removalObjections(cloud, host, () => this.login(outputs, "internal"))),
+    ].map((each) => each.catch((error: unknown) => [(error as Error).message]));
+    refuse((await Promise.all(asked)).flat());
   }
 
   private async repair(outputs: Outputs): Promise<void> {

@@ -63,7 +63,9 @@ function ceph(plan: Judged) {
     ["min_size", "size", "monitors"].some((name) => params?.[name] === undefined)
   )
     throw lacking("Ceph's settings");
-  return params as { min_size: number; size: number; monitors: readonly string[] } | undefined;
+  return params as
+    | { failure_domain?: string; min_size: number; size: number; monitors: readonly string[] }
+    | undefined;
 }
 
 /** Failure domains that hold more of these hosts than may be lost at once. One domain for all says that there is only one. */
@@ -109,8 +111,9 @@ export const RULES: readonly Rule[] = [
     severity: "advisory",
     demand: "Ceph keeps taking writes when any one failure domain is lost.",
     reason: "One rack can hold several copies.",
-    fix: "have at most ceph.replicas - ceph.minReplicas storage hosts in one failure domain",
+    fix: "set ceph.failureDomain to rack, with storage hosts in ceph.replicas failure domains",
     find: (plan) => {
+      if (ceph(plan)?.failure_domain === "rack") return [];
       const { min_size: least = 0, size = 0 } = ceph(plan) ?? {};
       return crowded(plan, "storage hosts", withRole(plan, "storage"), size - least);
     },

@@ -48,7 +48,10 @@ export class Lab extends pulumi.ComponentResource {
 
     this.hosts = cloud.hosts.map((host) => {
       const image = images.get(imageName(host)) as pulumi.Resource;
-      const container = this.host(args, host, [network, image]);
+      const disks = host.roles.includes("storage")
+        ? [this.run(`disk-${host.name}`, "disk", diskSpec(cloud, host), [network], "disk --delete")]
+        : [];
+      const container = this.host(args, host, [network, image, ...disks]);
       return {
         ...host,
         nics: NICS,
@@ -140,6 +143,10 @@ function machineSpec(cloud: Cloud): object {
 
 function networkSpec(cloud: Cloud): object {
   return { name: cloud.stack, tag: tag(cloud), networks: networks(cloud) };
+}
+
+function diskSpec(cloud: Cloud, { name }: HostConfig): object {
+  return { lab: cloud.stack, name, sizeGiB: cloud.ceph.osdFileGiB };
 }
 
 /** Hosts with the same roles share an image. */

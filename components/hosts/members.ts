@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { Cloud, HostConfig } from "../config";
+import { isRemovable } from "../config/storage";
 import type { Host } from "./host";
 
 /** The type of what stands for a host in the stack's state. */
@@ -18,18 +20,27 @@ export interface MemberRecord {
   readonly roles: Host["roles"];
   readonly rebuild: number;
   readonly state: Host["state"];
+  /** Its rack in Ceph's CRUSH map. */
+  readonly rack?: string;
+  readonly disks?: readonly string[];
+}
+
+export function rackOf({ ceph }: Pick<Cloud, "ceph">, host: HostConfig): string | undefined {
+  return ceph.failureDomain === "rack" && host.roles.includes("storage")
+    ? host.failureDomain
+    : undefined;
 }
 
 /**
- * Records a host in the stack's state. It is protected until the host is drained, so Pulumi refuses, already in the preview,
+ * Records a host in the stack's state. It is protected until the host is drained or absent, so Pulumi refuses, already in the preview,
  * to remove a host that is still in use.
  */
 export class Member extends pulumi.ComponentResource {
-  /** @param drained The step that moves its servers away, if it is to be drained. */
+  /** @param ready Of a drained host, also the steps that move its servers and data away. */
   constructor(
+    cloud: Cloud,
     host: Host,
     ready: readonly pulumi.Resource[],
-    drained: pulumi.Resource | undefined,
     options: pulumi.ComponentResourceOptions,
   ) {
     super(
@@ -39,11 +50,19 @@ export class Member extends pulumi.ComponentResource {
       {
         ...options,
         // Pulumi deletes dependents first, so the host stays until this is deleted.
-        dependsOn: [...ready, ...(drained ? [drained] : [])],
-        protect: drained === undefined,
+        dependsOn: [...ready],
+        protect: host.state === "active" || !isRemovable(host),
       },
     );
-    const { id, roles, rebuild, state } = host;
-    this.registerOutputs({ id, roles, rebuild, state } satisfies MemberRecord);
+    const rack = rackOf(cloud, host);
+    const { disks, id, roles, rebuild, state } = host;
+    this.registerOutputs({
+      id,
+      roles,
+      rebuild,
+      state,
+      ...(rack ? { rack } : {}),
+      ...(cloud.backend === "inventory" && disks.length > 0 ? { disks } : {}),
+    } satisfies MemberRecord);
   }
 }

@@ -69,7 +69,8 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
 
 function removals(change: Change, changes: readonly Change[]): Effect[] {
   const { deletedWith, host, name, op, type } = change;
-  if (op === "create" || op === "update") return isDrain(change) ? [DRAINED] : [];
+  if (op === "create" || op === "update")
+    return isDrain(change) ? [change.component === "ceph" ? EMPTIED : DRAINED] : [];
   const gone = op === "delete";
   if (!gone && !op.includes("replace")) {
     const notice = "unknown to this report: see `./cloud preview --diff`";
@@ -79,7 +80,8 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   if (virtual || name.startsWith("lab-host-")) {
     const balances = changes.some((each) => each.host === host && each.component === "haproxy");
     const disk = virtual ? (gone ? "disks" : "root disk") : "disk";
-    const kept = virtual ? "; its Ceph disk stays" : "";
+    const stores = changes.some((each) => each.host === host && each.component === "ceph");
+    const kept = virtual || stores ? "; its Ceph disk stays" : "";
     return [
       {
         what: `the host with its ${disk}`,
@@ -183,6 +185,11 @@ const DRAINED: Effect = {
   how: "is drained",
   notice:
     "running servers move to other hosts without a stop, and stopped ones too; then nova-compute, OVN's controller and the metadata agent stop there",
+};
+
+const EMPTIED: Effect = {
+  ...DRAINED,
+  notice: "Ceph moves its data to other hosts, which slows volumes down; then its OSDs are removed",
 };
 
 // ---- What restarts ----------------------------------------------------------------------------------------------

@@ -223,6 +223,7 @@ host_delete() {
   power_off "$1" 'host deleted'
   cpu_end "$1"
   bmc_off "$1"
+  keep_osd_file "$1"
   rm -rf --one-file-system "$at"
   unlock
   echo "deleted: host $1 of lab $LAB"

@@ -27,6 +27,22 @@ fi
 cgroup=/sys/fs/cgroup/$HOST_CGROUP
 mount -t overlay overlay -o "lowerdir=$HOST_LOWER,upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
 
+binds=("--bind=$HOST_DEVICES")
+disk=${dir%/hosts/*}/disks/$HOST_NAME
+if [[ -e $disk ]]; then
+  # On a machine without loop devices, Ceph uses the file itself.
+  if loop=$(losetup --find --show --direct-io=on "$disk"); then
+    # The kernel detaches an open device when its last user ends, so a power cut leaves none behind.
+    exec 9<"$loop"
+    losetup --detach "$loop"
+    disk=/run/ceph-disk
+    cp -a "$loop" "$disk"
+  fi
+  # Debian's fixed id of the user ceph. A container has no udev to set it.
+  chown 64045:64045 "$disk"
+  binds+=("--bind=$disk:/dev/openstack-ha-ceph")
+fi
+
 # As many open files as systemd gives on a real host, where this machine may raise its own limit.
 ulimit -Hn 524288 2>/dev/null || true
 
@@ -62,7 +78,7 @@ while :; do
     exec setarch --addr-no-randomize systemd-nspawn --quiet --boot --directory="$dir/root" --machine="$HOST_MACHINE" --hostname="$HOST_NAME" \
       --register=no --keep-unit --network-namespace-path=/run/netns-host --capability=all \
       --drop-capability=CAP_SYS_TIME,CAP_SYS_MODULE --system-call-filter='@keyring bpf perf_event_open' \
-      --resolv-conf=off --timezone=off --link-journal=no --console=read-only "--bind=$HOST_DEVICES"
+      --resolv-conf=off --timezone=off --link-journal=no --console=read-only "${binds[@]}"
   ) || rc=$?
   find "$cgroup/vm" -depth -type d -exec rmdir {} + 2>/dev/null || true
   # 133: the guest rebooted itself.

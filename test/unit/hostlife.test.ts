@@ -125,9 +125,7 @@ test("a role that leaves a host is refused; one that comes is told, and refused 
   t.regex(gained ?? "", /^hosts: cmp2 can't get the role storage, .*Fix: add a new host$/);
   const { lines, refusals } = hostLife(known, { ...cloud, backend: "inventory" });
   t.deepEqual(refusals, [lost]);
-  t.deepEqual(lines, [
-    "cmp2 gets the role storage. It joins the clusters of the others. This was tested with controllers only",
-  ]);
+  t.deepEqual(lines, ["cmp2 gets the role storage. It joins the clusters of the others"]);
 });
 
 test("reinstalling one controller shows what is left; two at once are refused, and so is a lower rebuild", (t) => {
@@ -141,9 +139,9 @@ test("reinstalling one controller shows what is left; two at once are refused, a
     ["ctl2"],
   );
   t.deepEqual(lines, [
-    "ctl2 is reinstalled: the data on its disks is lost; " +
+    "ctl2 is reinstalled: the data on its system disk is lost; " +
       "quorum: 2 of 3 controllers are left until it is back (ctl1, ctl3), and if one more fails, the cloud stops; " +
-      "data: Ceph copies it again from ctl1, ctl3; " +
+      "data: it adopts the OSDs on its Ceph disks; " +
       "gateways: ctl1, ctl3 carry floating IPs and routers until it is back",
   ]);
   set(one, "hosts[2].rebuild", 2);
@@ -212,5 +210,5 @@ test.serial("reinstalling a host recreates what is on its disks, and nothing els
   // The engine takes a trigger that was not there before for none.
   for (const { name, type, replacementTrigger } of former.values())
     if (type.startsWith("command:") && /-(?:ctl|cmp)\d$/.test(name))
-      t.is(replacementTrigger, 1, name);
+      t.is(replacementTrigger ?? "kept", name.startsWith("lab-disk-") ? "kept" : 1, name);
 });

@@ -683,7 +683,7 @@ esac`,
         quorum: [0, 1, 2],
       }),
     );
-    return (await status(r, "ceph", { disks: 3, monitor: false })).stdout;
+    return (await status(r, "ceph", { disks: 3, monitor: false, state: "active" })).stdout;
   };
   t.regex(
     await reported("active+clean+inconsistent"),

@@ -86,8 +86,7 @@ test("the files are for the interfaces that the inventory names", (t) => {
 test("a storage host gives its disks, each known by the name that stays", (t) => {
   const lines = step("ceph-start-sto1").document.params?.disks_here as string[];
   t.is(lines.length, 2);
-  t.regex(lines[0]!, /^[0-9a-f-]{36} \/dev\/disk\/by-id\/nvme-eui\.0000000000410001$/);
-  t.not(lines[0]!.split(" ")[0], lines[1]!.split(" ")[0]);
+  t.is(lines[0], "/dev/disk/by-id/nvme-eui.0000000000410001");
   const rules =
     step("ceph-configure-sto1").document.files?.["/etc/udev/rules.d/90-openstack-ha-ceph.rules"];
   t.true(rules?.content.includes('SYMLINK=="disk/by-id/nvme-eui.0000000000410001", OWNER="ceph"'));

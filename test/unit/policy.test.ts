@@ -43,13 +43,7 @@ test.serial("the example stacks keep all rules", async (t) => {
       stack,
     );
   }
-  t.deepEqual(
-    violations(await judged(five.options, five.stack)).map(({ message }) => message),
-    [
-      "failure domain room-a: expected at most 1 of 4 storage hosts, got charlie, golf. " +
-        "Fix: have at most ceph.replicas - ceph.minReplicas storage hosts in one failure domain",
-    ],
-  );
+  t.deepEqual(violations(await judged(five.options, five.stack)), []);
 });
 
 /** All hosts have a failure domain of their own, but these share one. */

@@ -1,4 +1,5 @@
 import test from "ava";
+import { uuidFor } from "../../components/core/render";
 import { servicesOf } from "../../components/services";
 import { portsNeeded } from "../../components/config/inventory";
 import { networkNames, type Cloud, type HostConfig } from "../../components/config";
@@ -146,6 +147,18 @@ function deploy(facts: Draft): void {
 
 const judged = (facts: Draft): Finding[] => judge(cloud, facts, keys);
 
+test("a reinstalled host may have this cloud's OSDs, and no advice wipes an OSD", (t) => {
+  const facts = good();
+  const disk = facts.hosts.sto2!.disks[0]!;
+  Object.assign(disk, { content: ["ceph_bluestore"], cluster: uuidFor(cloud, "ceph") });
+  t.deepEqual(judged(facts), []);
+  disk.cluster = uuidFor({ stack: "another" }, "ceph");
+  t.deepEqual(
+    judged(facts).map(({ fix }) => fix),
+    ["choose another disk, or the stack that this one belongs to"],
+  );
+});
+
 test("hosts that are as the inventory says: nothing is wrong", (t) => {
   t.deepEqual(judged(good()), []);
   t.is(table(cloud, []), "12 hosts: no errors");
@@ -272,7 +285,7 @@ const BROKEN: Readonly<Record<string, Broken>> = {
   },
   "a disk of another store": {
     spoil: (f) => (f.hosts.sto2!.disks[0]!.content = ["ceph_bluestore"]),
-    expect: [["sto2", "disk", "hosts[4].disks[0]", /not empty: ceph_bluestore/]],
+    expect: [["sto2", "disk", "hosts[4].disks[0]", /an OSD of an unknown Ceph cluster/]],
   },
   "a disk that is too small, and a partition": {
     spoil: (f) => Object.assign(f.hosts.sto2!.disks[0]!, { bytes: 1e9, type: "part" }),

@@ -677,6 +677,7 @@ test.serial(
         "ceph-install-new",
         "ceph-start-new",
         "host-new",
+        "lab-disk-new",
         "lab-host-new",
         "watchdog-configure-new",
         "watchdog-install-new",

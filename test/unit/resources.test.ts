@@ -133,6 +133,9 @@ test("a lab has its hosts, and an image for each mixture of roles", (t) => {
       .sort(),
     [
       "content-guest",
+      "lab-disk-ctl1",
+      "lab-disk-ctl2",
+      "lab-disk-ctl3",
       "lab-host-cmp1",
       "lab-host-cmp2",
       "lab-host-ctl1",

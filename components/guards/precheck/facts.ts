@@ -32,6 +32,8 @@ export interface Disk {
   readonly bytes?: number;
   /** Partitions, mount points and signatures on it. */
   readonly content: readonly string[];
+  /** The fsid of the Ceph cluster whose OSD is on it. */
+  readonly cluster?: string;
 }
 
 interface Listener {
@@ -240,10 +242,12 @@ function disk(path: string, rows: readonly string[]): Disk {
       .map((line) => line.slice(what.length + 1).trim());
   const [device] = of("device");
   const [type] = of("type");
+  const [cluster] = of("cluster");
   return {
     path,
     ...(device ? { device, bytes: Number(of("bytes")[0]) } : {}),
     ...(type ? { type } : {}),
+    ...(cluster ? { cluster } : {}),
     content: of("content"),
   };
 }

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { hasCompute, servicesOf } from "../../services";
 import { leastMemoryMiB } from "../../hosts/memory";
+import { uuidFor } from "../../core/render";
 import { portsNeeded } from "../../config/inventory";
 import { bmcSecret } from "../../config/secret-names";
 import {
@@ -266,22 +267,28 @@ function judgeStorage(cloud: Cloud, { host, facts, deployed, at }: Known): void 
     if (twin !== undefined) {
       add(`${path} and ${twin} are one disk, ${disk.device}`, "list each disk once");
     }
-    judgeDisk(disk, deployed, add);
+    judgeDisk(disk, uuidFor(cloud, "ceph"), deployed, add);
   });
 }
 
-function judgeDisk(disk: Disk, deployed: boolean, add: Note): void {
-  const { path, device, type, bytes = 0, content } = disk;
+function judgeDisk(disk: Disk, fsid: string, deployed: boolean, add: Note): void {
+  const { path, device, type, bytes = 0, content, cluster } = disk;
   if (type !== undefined && type !== "disk") {
     add(`${path} is ${device ?? ""}, a ${type}, not a whole disk`, "choose a whole disk");
   }
   if (bytes < LEAST_DISK_GIB * GIB) {
     add(`${path} has ${(bytes / GIB).toFixed(1)} GiB`, `use one of ${LEAST_DISK_GIB} GiB or more`);
   }
-  const others = content.filter((each) => !(deployed && each === "ceph_bluestore"));
-  if (others.length > 0) {
+  if (content.includes("ceph_bluestore")) {
+    // An interrupted update leaves a label without a cluster.
+    if (cluster === undefined ? !deployed : cluster !== fsid)
+      add(
+        `${path} has an OSD of ${cluster ? `the Ceph cluster ${cluster}` : "an unknown Ceph cluster"}, and this cloud's is ${fsid}`,
+        "choose another disk, or the stack that this one belongs to",
+      );
+  } else if (content.length > 0) {
     add(
-      `${path} is not empty: ${others.join(", ")}`,
+      `${path} is not empty: ${content.join(", ")}`,
       `choose another. If nobody needs its data: wipefs --all ${path}`,
     );
   }

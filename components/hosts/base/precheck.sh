@@ -89,6 +89,8 @@ for disk in "${DISKS[@]}"; do
   printf 'type %s\n' "$(lsblk --nodeps --noheadings --output TYPE "$disk")"
   lsblk --noheadings --raw --output NAME,MOUNTPOINT "$disk" | awk 'NR > 1 || NF > 1 { print "content " $0 }'
   wipefs --no-act --noheadings --output TYPE "$disk" 2>&1 | sed 's/^/content /'
+  # The label of an OSD has its cluster's id as text. Ceph's tools may not be installed yet.
+  head -c 4096 "$disk" | tr -cd 'a-z0-9_-' | sed -nE 's/.*ceph_fsid([0-9a-f-]{36}).*/cluster \1\n/p'
 done
 section resolved
 for name in "${NAMES[@]}"; do

@@ -19,9 +19,14 @@ export const CEPH_USERS = {
 /** Most monitors that take part in each decision. */
 const MOST_MONITORS = 5;
 
+/** The storage hosts that are to have data. */
+export function storingHosts(hosts: Cloud["hosts"]): readonly HostConfig[] {
+  return hostsWith({ hosts }, "storage").filter(({ state }) => state !== "drained");
+}
+
 /** The hosts that have a monitor: an odd number of those with a disk. */
 export function monitors(hosts: Cloud["hosts"]): readonly HostConfig[] {
-  const all = hostsWith({ hosts }, "storage");
+  const all = storingHosts(hosts);
   return all.slice(0, Math.min(MOST_MONITORS, all.length - ((all.length + 1) % 2)));
 }
 
@@ -99,15 +104,17 @@ function cephConf(cloud: Cloud): IniSections {
       mon_initial_members: members.map((host) => host.name).join(","),
       mon_data_avail_warn: ceph.monitorFreePercent,
       // A lost monitor is noticed after twice the lease, and the others elect a leader. OSDs and clients that asked it ask another.
-      mon_client_ping_interval: ceph.monitorLeaseSeconds / 2,
-      mon_client_ping_timeout: 2 * ceph.monitorLeaseSeconds,
+      ...(ceph.fastFailover && {
+        mon_client_ping_interval: ceph.monitorLeaseSeconds / 2,
+        mon_client_ping_timeout: 2 * ceph.monitorLeaseSeconds,
+      }),
       mon_election_timeout: ceph.monitorLeaseSeconds,
       mon_lease: ceph.monitorLeaseSeconds,
       mon_osd_adjust_heartbeat_grace: ceph.adjustHeartbeatGrace,
       osd_heartbeat_grace: ceph.heartbeatGraceSeconds,
       osd_heartbeat_interval: ceph.heartbeatSeconds,
       // How soon an OSD tells the monitors that another is silent. Ceph's own 5 s come on top of the grace.
-      osd_mon_report_interval: 1,
+      ...(ceph.fastFailover && { osd_mon_report_interval: 1 }),
       osd_pool_default_min_size: ceph.minReplicas,
       osd_pool_default_size: ceph.replicas,
       // The preview warns of a single copy. Ceph's own warning would fail `status` for ever.
@@ -117,7 +124,7 @@ function cephConf(cloud: Cloud): IniSections {
       public_network: networks.storage.cidr,
     },
     // How long a server's write waits before it asks the monitors which OSDs are left.
-    client: { objecter_timeout: 5 },
+    ...(ceph.fastFailover && { client: { objecter_timeout: 5 } }),
     osd: {
       bluestore_block_create: true,
       bluestore_block_size: ceph.osdFileGiB * 1024 ** 3,

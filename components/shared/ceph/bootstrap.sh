@@ -2,29 +2,19 @@
 # ceph, bootstrap: this host's monitor, if it has one; then what the whole cluster has once: pools, users and the oldest supported
 # client. Several hosts can create them at the same time.
 
-mapfile -t monitors < <(param monitors)
+mapfile -t MONITORS < <(param monitors)
+mapfile -t hosts < <(param hosts)
+fsid=$(param fsid)
+
+# shellcheck source=osds.sh
+. /usr/local/lib/openstack-ha/ceph/osds.sh
+# shellcheck source=monitors.sh
+. /usr/local/lib/openstack-ha/ceph/monitors.sh
+# shellcheck source=racks.sh
+. /usr/local/lib/openstack-ha/ceph/racks.sh
 
 # With a limit: without a majority of monitors it waits for ever.
 ceph() { timeout 30 ceph "$@" </dev/null; }
-
-is_monitor() {
-  local each
-  for each in "${monitors[@]}"; do [[ ${each%% *} != "$STEP_HOST" ]] || return 0; done
-  return 1
-}
-
-make_monitor() {
-  local data=/var/lib/ceph/mon/ceph-$STEP_HOST map=$STEP_DIR/monmap each options=()
-  for each in "${monitors[@]}"; do options+=(--addv "${each%% *}" "[v2:${each##* }:3300,v1:${each##* }:6789]"); done
-  monmaptool --create --clobber --fsid "$(param fsid)" "${options[@]}" "$map" >/dev/null
-  # Left of an interrupted run, and empty.
-  rm -rf "$data"
-  install -d -o ceph -g ceph -m 750 "$data"
-  ceph-mon --mkfs --id "$STEP_HOST" --monmap "$map" --keyring /etc/ceph/ceph.mon.keyring --setuser root --setgroup root ||
-    fail "expected a monitor's database on $STEP_HOST, got an error from ceph-mon --mkfs. Fix: see the log"
-  chown -R ceph:ceph "$data"
-  touch "$data/openstack-ha-made"
-}
 
 quorum() { ceph quorum_status --format json | jq -e '.quorum | length > 0' >/dev/null; }
 with_restart_lock() { with_ceph_lock restart with_cluster_lock restart "$@"; }
@@ -55,13 +45,40 @@ user_is() {
       <(sed -n "/^\[client.$1\]/,/^\$/s/^\(caps .*\)/\1/p" /etc/ceph/ceph.mon.keyring | sort) >/dev/null
 }
 
-if is_monitor; then
-  [[ -e /var/lib/ceph/mon/ceph-$STEP_HOST/openstack-ha-made ]] || change "monitor $STEP_HOST" make_monitor
+# An empty monitor must never found a cluster over the OSDs of an earlier one.
+new_monitor() {
+  local disks device osd used=()
+  mapfile -t disks < <(param disks_here)
+  for device in "${disks[@]:-$(default_disk)}"; do
+    osd=$(osd_on "$device" "$fsid")
+    [[ -z $osd ]] || used+=("$device")
+  done
+  if ((${#used[@]} == 0)); then
+    change "monitor $STEP_HOST" make_monitor "$fsid"
+  elif ((${#hosts[@]} == 1)); then
+    change "monitor $STEP_HOST recovered from its OSDs" make_monitor "$fsid" "${used[@]}"
+  else
+    change "monitor $STEP_HOST" rejoin_monitor "$fsid"
+  fi
+}
+
+if is_monitor "$STEP_HOST"; then
+  [[ -e $MONITOR_DATA/openstack-ha-made ]] || new_monitor
   # Never restarted: a target restarts all its units, OSDs too.
   units_up "ceph.target ceph-mon.target"
-  units_running "ceph-mon@$STEP_HOST.service" /etc/ceph/ceph.conf
+  units_up "ceph-mon@$STEP_HOST.service" /etc/ceph/ceph.conf
 fi
 wait_for 180 "Ceph's monitors in quorum" quorum
+# Before a restart, which would wait for the monitor of a removed host.
+silent=$(ceph quorum_status --format json | jq -r '([.monmap.mons[].name] - .quorum_names)[]')
+for name in $silent; do
+  is_monitor "$name" || change "removed monitor $name" ceph mon remove "$name"
+done
+if is_monitor "$STEP_HOST"; then
+  units_running "ceph-mon@$STEP_HOST.service" /etc/ceph/ceph.conf
+elif [[ -e $MONITOR_DATA/openstack-ha-made ]]; then
+  change "removed monitor $STEP_HOST" remove_monitor
+fi
 
 if [[ $(ceph osd get-require-min-compat-client) != mimic ]]; then
   # Older clients cannot delete an image while servers use clones of it.
@@ -80,6 +97,12 @@ for name in "${pools[@]}"; do
       change "$option of pool $name" ceph osd pool set "$name" "$option" "$(param "$option")"
   done
 done
+if [[ $(param leader) == "$STEP_HOST" ]]; then
+  # The rule for racks can place copies only while the hosts are in racks.
+  [[ $(param failure_domain) == rack ]] || spread_pools host "${pools[@]}"
+  place_hosts "${hosts[@]}"
+  [[ $(param failure_domain) == host ]] || spread_pools rack "${pools[@]}"
+fi
 # The manager cannot load this module's Python library.
 ! ceph mgr module ls --format json | jq -e '.enabled_modules | index("restful")' >/dev/null ||
   change "module restful off" ceph mgr module disable restful

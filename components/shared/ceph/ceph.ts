@@ -1,18 +1,22 @@
 import { type Cloud, hostsWith } from "../../config";
-import { type Check, TURN_SECONDS, withParams } from "../../core/document";
+import {
+  type Check,
+  scriptFile,
+  type StepContent,
+  TURN_SECONDS,
+  withParams,
+} from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { lines, secret, uuidFor } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
-import { CEPH_USERS, monitors, POOLS } from "../ceph-client/ceph-client";
+import { CEPH_USERS, monitors, POOLS, storingHosts } from "../ceph-client/ceph-client";
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
   params: {
-    disks: hostsWith(cloud, "storage").reduce(
-      (sum, { disks }) => sum + Math.max(1, disks.length),
-      0,
-    ),
+    disks: storingHosts(cloud.hosts).reduce((sum, { disks }) => sum + Math.max(1, disks.length), 0),
     monitor: monitors(cloud.hosts).some(({ name }) => name === host.name),
+    state: host.state,
   },
   verify: "ceph/verify.sh",
 });
@@ -74,15 +78,21 @@ export const ceph: Service = {
   stages: {
     configure: {
       after: ["ceph-client.configure"],
-      content: ({ host }) => ({ files: { ...cephFiles(), ...diskFiles(host) } }),
+      content: ({ host }) => ({ files: { ...cephFiles(), ...scriptFiles(), ...diskFiles(host) } }),
     },
     bootstrap: {
       // A monitor waits for a majority of them.
       afterAll: ["ceph.configure"],
       reads: ["ceph-client.configure"],
-      content: ({ cloud }) => ({
+      content: ({ cloud, host }) => ({
         params: {
-          fsid: uuidFor(cloud, "ceph"),
+          ...sharedParams(cloud, host),
+          failure_domain: cloud.ceph.failureDomain,
+          hosts: hostsWith(cloud, "storage").map(({ name, failureDomain }) =>
+            cloud.ceph.failureDomain === "rack" ? `${name} ${failureDomain}` : name,
+          ),
+          // It changes the CRUSH map.
+          leader: hostsWith(cloud, "storage").find(({ state }) => state === "active")!.name,
           min_size: cloud.ceph.minReplicas,
           monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
           pg_num_min: cloud.ceph.placementGroups,
@@ -98,20 +108,37 @@ export const ceph: Service = {
       }),
     },
     start: {
+      // The data of a drained host may go to one that is new.
+      last: ({ state }) => state === "drained",
       reads: ["ceph-client.configure"],
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { disks_here: disksOf(cloud, host) }),
+        ...withParams(check(cloud, host), {
+          ...sharedParams(cloud, host),
+          hosts: hostsWith(cloud, "storage").map(({ name }) => name),
+          // Only makes the step run again.
+          ...(host.replacedDisks > 0 ? { replaced_disks: host.replacedDisks } : {}),
+        }),
         script: "ceph/start.sh",
       }),
     },
   },
 };
 
-/** The identifier of each disk, and its device; a host without a device has a file. */
-function disksOf(cloud: Cloud, { name, disks }: Pick<Host, "name" | "disks">): string[] {
-  return disks.length === 0
-    ? [uuidFor(cloud, `osd-${name}`)]
-    : disks.map((device) => `${uuidFor(cloud, `osd-${name}-${device}`)} ${device}`);
+function sharedParams(cloud: Cloud, { disks }: Pick<Host, "disks">): StepContent["params"] {
+  return {
+    disks_here: disks,
+    fsid: uuidFor(cloud, "ceph"),
+  };
+}
+
+/** Functions of the steps bootstrap and start. */
+function scriptFiles(): ServiceFiles {
+  return Object.fromEntries(
+    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh"].map((name) => [
+      `/usr/local/lib/openstack-ha/${name}`,
+      { content: scriptFile(name) },
+    ]),
+  );
 }
 
 /** udev rules that give the disks to the user ceph at each boot. */
@@ -136,7 +163,16 @@ function cephFiles(): ServiceFiles {
     },
     // In place of that one, which has its name. An OSD whose network comes and goes ends without an error.
     "/etc/systemd/system/ceph-osd@.service.d/openstack-ha.conf": {
-      content: lines("[Unit]", "StartLimitIntervalSec=0", "", "[Service]", "Restart=always"),
+      content: lines(
+        "[Unit]",
+        "StartLimitIntervalSec=0",
+        "",
+        "[Service]",
+        "Restart=always",
+        // An OSD that keeps failing has to stay down until Ceph marks it out: 10 minutes, or up to 20 if it was slow before.
+        "RestartSteps=4",
+        "RestartMaxDelaySec=30min",
+      ),
     },
     "/usr/share/ceph/mgr/bcrypt.py": {
       content: lines(

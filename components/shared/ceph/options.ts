@@ -15,6 +15,12 @@ const ceph = z
     minReplicas: integer(1, 4, 2).describe(
       "Copies that Ceph needs to accept a write (min_size). Default 2: one host can fail.",
     ),
+    failureDomain: z
+      .enum(["host", "rack"])
+      .describe(
+        "With `rack`, each copy is in another `hosts[].failureDomain`. A change makes Ceph move most of its data. Default host.",
+      )
+      .default("host"),
     placementGroups: integer(1, 4096)
       .describe(
         "Fewest placement groups of each of the three pools, a power of two. Ceph adds more as the pools fill. Default 16.",
@@ -40,6 +46,9 @@ const ceph = z
     ),
     heartbeatGraceSeconds: integer(3, 120, 20).describe(
       "Seconds of silence until Ceph marks an OSD down and uses the other copies. Default 20 (Ceph's own): a busy disk can be silent for 10 s.",
+    ),
+    fastFailover: flag(false).describe(
+      "Whether OSDs and clients give up on a silent peer or monitor sooner than Ceph's own settings do. Default false.",
     ),
     monitorFreePercent: integer(1, 90, 30).describe(
       "Percent of free space on a monitor's root disk below which Ceph warns. Default 30 (Ceph's own).",

@@ -30,7 +30,15 @@ verify() {
   fi
   up=$(timeout 20 ceph --format json osd tree 2>/dev/null </dev/null | jq -r --arg host "$STEP_HOST" '
     (.nodes[] | select(.type == "host" and .name == $host) | .children) as $own
-    | [.nodes[] | select(.id as $id | $own | index($id)) | .status] | unique | join(",")')
+    | [.nodes[] | select(.id as $id | $own | index($id)) | .status] | unique | join(",")') || up=unknown
+  if [[ $(param state) == drained ]]; then
+    [[ -z $up ]] || {
+      echo "Ceph: $STEP_HOST is drained, but has OSDs that are $up"
+      return 1
+    }
+    echo drained
+    return
+  fi
   [[ $up == up ]] || {
     echo "Ceph: the OSDs of $STEP_HOST are ${up:-not in the cluster}"
     return 1

@@ -17,7 +17,7 @@ export interface Said {
 }
 
 /** Folders of the newest image for hosts of these roles, topmost first; undefined if none was baked. */
-function imageLayers(role: string): string[] | undefined {
+export function imageLayers(role: string): string[] | undefined {
   const cache =
     process.env.OPENSTACK_HA_CACHE ??
     path.join(process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache"), "openstack-ha");

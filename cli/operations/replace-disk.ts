@@ -1,0 +1,20 @@
+import type { HostConfig } from "../../components/config";
+
+/** The option of a host that has to change, and its value. Without a new path, the new disk has the old one. */
+export function diskReplacement(
+  { disks, name, replacedDisks, roles, state }: HostConfig,
+  old: string | undefined,
+  next = old,
+): [option: string, value: unknown] {
+  if (!roles.includes("storage"))
+    throw new Error(`${name} has no Ceph disks. Fix: choose a host with the role storage`);
+  if (state !== "active")
+    throw new Error(`${name} is ${state}. Fix: run \`./cloud host activate ${name}\` first`);
+  if (old !== undefined && !disks.includes(old))
+    throw new Error(
+      `${name} lists no disk ${old}. Fix: ${disks.length > 0 ? `choose from ${disks.join(", ")}` : "leave out the paths"}`,
+    );
+  return next === old
+    ? ["replacedDisks", replacedDisks + 1]
+    : ["disks", disks.map((disk) => (disk === old ? next : disk))];
+}

@@ -1,0 +1,35 @@
+import type { Candidate, Report } from "./rules";
+
+/** Ceph needs a place for each copy among the storage hosts that aren't drained. */
+export function checkPlacement(
+  { settings: { ceph }, hosts, allHosts }: Candidate,
+  report: Report,
+): void {
+  const all = hosts.filter(({ roles }) => roles.includes("storage"));
+  // Other rules report too few hosts, and a drained host with other roles.
+  if (!ceph || !allHosts || all.length < ceph.replicas) return;
+  const drained = all.filter(({ roles, state }) => state === "drained" && isRemovable({ roles }));
+  const left = all.filter((host) => !drained.includes(host));
+  const active = left.filter(({ state }) => state !== "absent").length;
+  // With fewer than three hosts, one monitor would be left.
+  const least = Math.max(ceph.replicas, all.length < 3 ? 1 : 3);
+  const racks = new Set(left.map(({ failureDomain, name }) => failureDomain ?? name));
+  if (drained[0] && (left.length < least || 2 * active <= left.length)) {
+    report(
+      `hosts[${drained[0].index}].state`,
+      `expected ${least} or more active storage hosts beside the drained ones, got ${active}`,
+      "add a storage host, or set it to active",
+    );
+  } else if (ceph.failureDomain === "rack" && racks.size < ceph.replicas) {
+    report(
+      "ceph.failureDomain",
+      `${ceph.replicas} copies need storage hosts in ${ceph.replicas} failure domains, and they are in ${[...racks].join(", ")}`,
+      "add a storage host in another one, or use host",
+    );
+  }
+}
+
+/** Whether other hosts can take over all that this one does. */
+export function isRemovable({ roles }: { readonly roles: readonly string[] }): boolean {
+  return roles.every((role) => role === "compute" || role === "storage");
+}

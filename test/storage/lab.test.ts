@@ -1,0 +1,141 @@
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import test from "ava";
+import { withoutSecrets } from "../../cli/project/room";
+import { Guests } from "../../components/access/guests";
+import { OpenStack } from "../../components/access/openstack";
+import { sshConfig } from "../../components/access/ssh";
+import { ROOT } from "../../components/core/paths";
+import { initialState, machineState, type Residue } from "../cloud/support/machine";
+import { Scratch } from "../cloud/support/scratch";
+import { openLab, run } from "../support/lab";
+
+// A lab with separate storage hosts loses disks and hosts, and keeps a volume. The tests run in order.
+
+const STACK = "storagetest";
+const OSDS = "ceph osd dump -f json | jq -c '[.osds[] | [.osd, .uuid]]'";
+
+let machine: Residue;
+let scratch: Scratch;
+let volume: string;
+let written: string;
+
+const on = async (host: string, command: string): Promise<string> =>
+  (await run("ssh", ["-F", sshConfig(STACK), host, `set -eo pipefail; ${command}`], 600)).trim();
+const checksum = (): Promise<string> =>
+  on("sto3", `rbd export --no-progress volumes/${volume} - | cksum`);
+const admin = (): Promise<OpenStack> => OpenStack.admin(openLab(STACK).outputs);
+const powerOff = (host: string): Promise<string> =>
+  run("scripts/lab/lab", ["power", STACK, "off", host], 120);
+const up = (): Promise<void> => cloud("up", "--yes", "--skip-preview", "--skip-first-server");
+
+async function cloud(...args: string[]): Promise<void> {
+  const status = await scratch.cloud(...args);
+  if (status !== 0) throw new Error(`./cloud ${args.join(" ")} ended with ${String(status)}`);
+}
+
+function edit(pattern: RegExp, text: string): void {
+  const before = fs.readFileSync(scratch.config, "utf8");
+  if (before.search(pattern) < 0) throw new Error(`the stack file lacks ${String(pattern)}`);
+  fs.writeFileSync(scratch.config, before.replace(pattern, text));
+}
+
+test.before("a lab gets a volume", async () => {
+  machine = initialState(STACK);
+  const text = fs.readFileSync(path.join(ROOT, "Pulumi.segregated.yaml"), "utf8");
+  scratch = new Scratch(STACK, withoutSecrets(text).replaceAll("10.83.", "10.92."));
+  await up();
+  volume = `volume-${await new Guests(await admin(), "kept", os.tmpdir()).volume("volume")}`;
+  const fill = `import os, rados, rbd
+with rados.Rados(conffile="") as ceph, ceph.open_ioctx("volumes") as pool, rbd.Image(pool, "${volume}") as image:
+    for n in range(64): image.write(os.urandom(1 << 20), n << 24)`;
+  await on("sto3", `python3 -c '${fill}'`);
+  written = await checksum();
+});
+
+test.after.always(() => (scratch as Scratch | undefined)?.dispose());
+
+test.serial("two of three storage hosts lose their system disks", async (t) => {
+  const osds = await on("sto3", OSDS);
+  await on("sto1", "test -b /var/lib/ceph/osd/ceph-*/block; touch /root/old");
+  edit(/name: sto[12],/g, "$& rebuild: 2,");
+  await t.throwsAsync(up());
+  t.regex(scratch.console, /volumes would stop without sto1 and sto2/);
+
+  await powerOff("sto1");
+  await powerOff("sto2");
+  await up();
+  t.notRegex(await on("sto1", "ls /root"), /old/);
+  t.is(await on("sto1", OSDS), osds);
+  t.is(await checksum(), written);
+});
+
+test.serial("an OSD that keeps ending stays down until Ceph can mark it out", async (t) => {
+  const unit = `ceph-osd@${await on("sto2", "ceph osd ls-tree sto2")}`;
+  const show = (name: string): string => `systemctl show --value --property ${name} ${unit}`;
+  const end = `systemctl start ${unit}; systemctl kill ${unit}; until [[ $(${show("SubState")}) == auto-restart ]]; do sleep 1; done`;
+  await on("sto2", `for _ in 1 2 3 4 5; do ${end}; done`);
+  t.is(await on("sto2", show("RestartUSecNext")), "30min");
+});
+
+test.serial("replace-disk gives Ceph a new disk, and racks are switched on", async (t) => {
+  const old = await on("sto2", "cat /var/lib/ceph/osd/ceph-*/fsid");
+  await on("sto2", "systemctl stop ceph-osd.target; blkdiscard --force /dev/openstack-ha-ceph");
+  edit(/^config:\n/m, "$&  openstack-ha:ceph: {failureDomain: rack}\n");
+  await cloud("host", "replace-disk", "sto2");
+  t.regex(scratch.console, /sto1 moves to the rack rack1/);
+  await up();
+  t.false((await on("sto3", OSDS)).includes(old));
+  t.regex(await on("sto3", "ceph osd pool get volumes crush_rule"), /racks/);
+  t.is(await checksum(), written);
+});
+
+test.serial("a drained storage host and a dead compute host are removed", async (t) => {
+  edit(
+    /^.*name: sto3,.*\n/m,
+    "$&    - {name: sto4, roles: [storage], id: 44, failureDomain: rack1}\n",
+  );
+  edit(/name: sto1,/, "$& state: drained,");
+  edit(/name: cmp2,/, "$& state: absent,");
+  await up();
+  await powerOff("cmp2");
+  edit(/^.*name: (sto1|cmp2),.*\n/gm, "");
+  await up();
+  t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto1/);
+  const services = await (
+    await admin()
+  ).get<{ host: string }[]>("compute", "/os-services?binary=nova-compute", "services");
+  t.deepEqual(
+    services.map(({ host }) => host),
+    ["cmp1"],
+  );
+  t.is(await checksum(), written);
+});
+
+test.serial("a new storage host takes the place of a dead one", async (t) => {
+  await powerOff("sto4");
+  edit(/name: sto4,/, "$& state: absent,");
+  // With two of three copies, the cloud is not healthy.
+  await cloud(
+    "run",
+    "env",
+    "OPENSTACK_HA_SKIP=health",
+    "pulumi",
+    "up",
+    "--yes",
+    "--skip-preview",
+    "--stack",
+    STACK,
+  );
+  edit(/\{ ?name: sto4,.*/, "{name: sto5, roles: [storage], id: 45, failureDomain: rack1}");
+  await up();
+  t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto4/);
+  t.is(await checksum(), written);
+});
+
+test.serial("destroy leaves no loop device", async (t) => {
+  await cloud("destroy", "--yes");
+  t.false((await run("losetup", ["--all"], 60)).includes(STACK));
+  t.deepEqual(machineState(STACK), machine);
+});
