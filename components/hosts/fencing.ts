@@ -31,15 +31,15 @@ export function resendSeconds(cloud: Timing): number {
   return Math.ceil(answerSeconds(cloud) / 10);
 }
 
-/** For a whole run of an agent: its requests, one power off and two tries to power on. Or for the silence. */
+/** For an agent to switch a host off, with all its requests. Or for the silence. */
 export function fencingSeconds(cloud: Timing): number {
   const { powerSeconds, powerWaitSeconds, silenceSeconds } = cloud.fencing;
-  const cycle = 3 * (powerSeconds * cloud.timeFactor + powerWaitSeconds);
-  return 5 * answerSeconds(cloud) + Math.max(cycle, 2 * silenceSeconds);
+  const off = powerSeconds * cloud.timeFactor + powerWaitSeconds;
+  return Math.max(6 * answerSeconds(cloud) + off, 2 * silenceSeconds, 60);
 }
 
 /**
- * Pacemaker's agents wait for ever for a power state that doesn't come. With these they give up, and ask twice to switch a host on:
+ * Pacemaker's agents wait for ever for a power state that doesn't come. With these they give up, and ask again to switch a host on:
  * a BMC ignores that while it is busy.
  */
 function limits({ fencing, timeFactor }: Timing): Fencing["parameters"] {

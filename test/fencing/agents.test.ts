@@ -97,6 +97,10 @@ class Controller {
     );
   }
 
+  async agentsEnd(): Promise<void> {
+    await finish(this.image.start("while pgrep -f '/usr/sbin/[f]ence_'; do sleep 2; done"));
+  }
+
   listens(port: number): Promise<void> {
     return until(`port ${port}`, () => this.image.must(`ss -Hlntu sport ${port}`) !== "");
   }
@@ -151,6 +155,7 @@ for (const [host, bmc] of [
     const { milliseconds, status, stdout } = await ctl1.fence(host, "reboot");
     t.log(`${milliseconds} ms`);
     t.is(status, 0, stdout);
+    await ctl1.agentsEnd();
     t.is(r.read("switched"), "off\non\n");
     t.regex((await ctl1.fence(host, "status")).stdout, /Status: ON/);
   });
@@ -173,8 +178,9 @@ test("the health check reports a refused password, but only while it is refused"
   t.like(await ctl1.health(), { status: 0, stdout: "" });
 });
 
-test("a device that Pacemaker started with a refused password runs afterwards", async (t) => {
-  const [{ cluster, image }] = await ipmi(t);
+test("a device that Pacemaker started with a refused password fences afterwards", async (t) => {
+  const [ctl1, r] = await ipmi(t);
+  const { cluster, image } = ctl1;
   const alone = `totem {\nversion: 2\ncluster_name: test\n}\nquorum {\nprovider: corosync_votequorum\n}
     system {\nsched_rr: no\nmove_to_root_cgroup: no\nallow_knet_handle_fallback: yes\n}
     nodelist {\nnode {\nring0_addr: 127.0.0.1\nname: ctl1\nnodeid: 1\n}\n}\n`;
@@ -199,6 +205,10 @@ test("a device that Pacemaker started with a refused password runs afterwards", 
   const { status, stdout } = await shown('id="fence-ctl2".* active="true".* failed="false"');
   t.is(status, 0, stdout);
   t.notRegex(image.must("crm_mon --output-as=xml"), /<failure /);
+  const fenced = await finish(image.start("stonith_admin --reboot ctl2 --timeout 180"));
+  t.is(fenced.status, 0, image.must("grep fenced /var/log/pacemaker/pacemaker.log | tail -n 30"));
+  await ctl1.agentsEnd();
+  t.is(r.read("switched"), "off\non\n");
 });
 
 test("silent: a host whose BMC has power is not off", async (t) => {
@@ -240,7 +250,7 @@ async function guest(t: ExecutionContext): Promise<Controller> {
 test("virsh: an answer that is no state is not off", async (t) => {
   const ctl1 = await guest(t);
   for (const more of [{}, { sudo: "1" }]) {
-    const { status, stdout } = await ctl1.fence("ctl2", "off", more);
+    const { status, stdout } = await ctl1.fence("ctl2", "reboot", more);
     t.is(status, 1, stdout);
     t.regex(stdout, /virsh: command not found|sudo: No such file/);
   }
@@ -260,6 +270,13 @@ test("virsh: a missing domain is off only on a hypervisor that ran it", async (t
   t.regex((await ctl1.health()).stdout, /reports power off, but the host runs/);
 });
 
+test("a host that can't be switched on is fenced while the agent still tries", async (t) => {
+  const ctl1 = await guest(t);
+  program(ctl1, "virsh", "echo shut off");
+  t.is((await ctl1.fence("ctl2", "reboot")).status, 0);
+  t.is(ctl1.image.run("pgrep -f '/usr/sbin/[f]ence_'").status, 0);
+});
+
 test("virsh: a domain that shuts down still runs, and is rebooted", async (t) => {
   const ctl1 = await guest(t);
   ctl1.image.must("echo in shutdown >/tmp/states");
@@ -269,6 +286,7 @@ test("virsh: a domain that shuts down still runs, and is rebooted", async (t) =>
     "case $1 in domstate) tail -n 1 /tmp/states ;; destroy) echo shut off >>/tmp/states ;; start) echo running >>/tmp/states ;; esac",
   );
   t.is((await ctl1.fence("ctl2", "reboot")).status, 0);
+  await ctl1.agentsEnd();
   t.is(ctl1.image.read("/tmp/states"), "in shutdown\nshut off\nrunning\n");
 });
 

@@ -299,6 +299,12 @@ test("fence_ipmilan reboots a neighbour", async (t) => {
   await lab.boot(12, boot);
 });
 
+test("a host has neither the machine's sysrq nor its watchdog", async (t) => {
+  const files = "/proc/sysrq-trigger /proc/sys/kernel/sysrq /dev/watchdog*";
+  const writable = await lab.on(12, `for file in ${files}; do [ ! -w $file ] || echo $file; done`);
+  t.is(writable.trim(), "");
+});
+
 test("a host reboots, shuts down and keeps its disk", async (t) => {
   const boot = await lab.boot(12);
   const afterLogout = (verb: string): string =>

@@ -96,7 +96,7 @@ test("a storage host gives its disks, each known by the name that stays", (t) =>
 test("a BMC is asked by Redfish where the configuration says so", (t) => {
   const resources = step("pacemaker-bootstrap-ctl1").document.params?.resources as string;
   const device = /<primitive id="fence-ctl3"[^]*?<\/primitive>/.exec(resources)?.[0] ?? "";
-  t.regex(device, /type="fence_redfish_timeout"/);
+  t.regex(device, /type="fence_redfish_timeout_async"/);
   const files = step("pacemaker-configure-ctl1").document.files;
   t.is(files?.["/usr/sbin/fence_redfish_timeout"]?.mode, "0755");
   t.regex(device, /name="ipport" value="443"/);

@@ -107,7 +107,7 @@ test("controllers fence each other through their hypervisors", (t) => {
     ({ document }) => document.step.service === "pacemaker" && document.step.stage === "bootstrap",
   );
   const resources = String(bootstrap?.document.params?.resources);
-  t.is(resources.match(/type="fence_virsh_strict"/g)?.length, 3);
+  t.is(resources.match(/type="fence_virsh_strict_async"/g)?.length, 3);
   t.notRegex(resources, /fence_ipmilan/);
   t.regex(resources, /name="plug" value="libvirt-ctl2"/);
   t.regex(resources, /name="ip" value="10\.99\.0\.2"/);

@@ -27,7 +27,11 @@ export function devicesXml(cloud: Cloud, controllers: readonly Host[]): string[]
   const once = { pcmk_off_retries: 1, pcmk_reboot_retries: 1 };
   const devices = controllers.map(({ name, fencing }) => {
     const { agent, parameters } = fencing!;
-    return stonith(cloud, `fence-${name}`, agent, { ...parameters, pcmk_host_list: name, ...once });
+    return stonith(cloud, `fence-${name}`, `${agent}_async`, {
+      ...parameters,
+      pcmk_host_list: name,
+      ...once,
+    });
   });
   return [...devices, silentDevice(cloud, controllers)];
 }
@@ -84,7 +88,10 @@ export function deviceFiles(target: Target): Files {
     const content = lines(`${addresses.management} ${agent}`, ...input, "action=status");
     return [`${CHECKED_DEVICES}/${name}`, { content }] as const;
   });
+  const wrapper = { content: scriptFile("pacemaker/fence_async"), mode: "0755" };
+  const agents = target.peers.flatMap(({ fencing }) => fencing?.agent ?? []);
   return {
+    ...Object.fromEntries(agents.map((agent) => [`/usr/sbin/${agent}_async`, wrapper])),
     [SILENT_AGENT]: { content: scriptFile("pacemaker/fence_silent"), mode: "0755" },
     ...Object.fromEntries(checked),
     ...Object.fromEntries(

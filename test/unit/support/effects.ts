@@ -18,7 +18,9 @@ export function effectsOfOptions(cloud: Cloud): ReadonlyMap<string, string> {
   const before = states(cloud);
   const settings = Object.entries(five.options)
     .filter(([block]) => !OTHER_BLOCKS.includes(block))
-    .flatMap(([block, options]) => leaves(options, block));
+    .flatMap(([block, options]) => leaves(options, block))
+    // They act only with SBD, which a lab can't have.
+    .filter(([path]) => !path.startsWith("fencing.watchdog"));
   return new Map(
     settings.map(([path, value]) => {
       const changed = structuredClone(cloud);

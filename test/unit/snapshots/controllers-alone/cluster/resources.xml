@@ -1,5 +1,5 @@
 <resources>
-  <primitive id="fence-ctl1" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-ctl1" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-ctl1-parameters">
       <nvpair id="fence-ctl1-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-ctl1-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -22,7 +22,7 @@
       <op id="fence-ctl1-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-ctl2" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-ctl2" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-ctl2-parameters">
       <nvpair id="fence-ctl2-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-ctl2-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -45,7 +45,7 @@
       <op id="fence-ctl2-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-ctl3" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-ctl3" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-ctl3-parameters">
       <nvpair id="fence-ctl3-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-ctl3-parameters-disable_timeout" name="disable_timeout" value="0"/>

@@ -1,5 +1,5 @@
 <resources>
-  <primitive id="fence-alpha" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-alpha" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-alpha-parameters">
       <nvpair id="fence-alpha-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-alpha-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -22,7 +22,7 @@
       <op id="fence-alpha-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-bravo-2" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-bravo-2" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-bravo-2-parameters">
       <nvpair id="fence-bravo-2-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-bravo-2-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -45,7 +45,7 @@
       <op id="fence-bravo-2-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-charlie" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-charlie" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-charlie-parameters">
       <nvpair id="fence-charlie-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-charlie-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -68,7 +68,7 @@
       <op id="fence-charlie-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-delta" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-delta" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-delta-parameters">
       <nvpair id="fence-delta-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-delta-parameters-disable_timeout" name="disable_timeout" value="0"/>
@@ -91,7 +91,7 @@
       <op id="fence-delta-stop-0s" name="stop" interval="0s" timeout="60s"/>
     </operations>
   </primitive>
-  <primitive id="fence-echo" class="stonith" type="fence_ipmilan">
+  <primitive id="fence-echo" class="stonith" type="fence_ipmilan_async">
     <instance_attributes id="fence-echo-parameters">
       <nvpair id="fence-echo-parameters-cipher" name="cipher" value="3"/>
       <nvpair id="fence-echo-parameters-disable_timeout" name="disable_timeout" value="0"/>
