@@ -64,8 +64,12 @@ async function disks(): Promise<string[]> {
 }
 let firstDisks: string[];
 
+/** Changes the stack file, as Pulumi has formatted it. */
 function edit(from: RegExp | string, to: string): void {
-  fs.writeFileSync(scratch.config, fs.readFileSync(scratch.config, "utf8").replace(from, to));
+  const text = fs.readFileSync(scratch.config, "utf8");
+  const changed = text.replace(from, to);
+  if (changed === text) throw new Error(`the stack file has no ${String(from)}`);
+  fs.writeFileSync(scratch.config, changed);
 }
 
 test.before(async () => {
@@ -115,7 +119,7 @@ test.serial(
 
 test.serial("a host is drained: its stopped server migrates cold, without a boot", async (t) => {
   const before = await boots(stopped, "cmp1");
-  edit("id: 22,", "id: 22, state: drained,");
+  edit(/^( +)id: 22$/m, "$&\n$1state: drained");
   t.is(await up(), 0);
   t.like(await show(running), { status: "ACTIVE", [HOST]: "cmp1" });
   t.like(await show(stopped), { status: "SHUTOFF", [HOST]: "cmp1" });
@@ -129,8 +133,8 @@ test.serial("a host is drained: its stopped server migrates cold, without a boot
 });
 
 test.serial("instance HA is switched off, and stops", async (t) => {
-  edit(" state: drained,", "");
-  edit("id: 21,", "id: 21, state: absent,");
+  edit("state: drained", "state: active");
+  edit(/^( +)id: 21$/m, "$&\n$1state: absent");
   edit(/^config:$/m, "config:\n  openstack-ha:instanceHa: {enabled: false}");
   t.is(await up(), 0);
   t.is(
@@ -151,7 +155,7 @@ test.serial(
       status: "disabled",
       forced_down: true,
     });
-    edit(/^.*name: cmp1.*\n/m, "");
+    edit(/- name: cmp1.*(?=- name: cmp2)/s, "");
     t.is(await up(), 0);
     t.like(await show(running), { status: "ACTIVE", [HOST]: "cmp2" });
     t.like(await show(stopped), { status: "SHUTOFF", [HOST]: "cmp2" });
