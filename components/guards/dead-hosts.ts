@@ -31,11 +31,14 @@ async function serversLeft(api: OpenStack, host: string): Promise<string[]> {
     `/servers?all_tenants=1&host=${host}`,
     "servers",
   );
-  return length === 0
-    ? []
-    : [
-        `Nova has ${plural(length, "server")} on ${host}. Fix: evacuate or delete what \`openstack server list --all-projects --host ${host}\` shows`,
-      ];
+  if (length === 0) return [];
+  const query = `/os-services?binary=nova-compute&host=${host}`;
+  const services = await api.get<{ forced_down: boolean }[]>("compute", query, "services");
+  // Nova's step then checks that the host is off, and evacuates it.
+  if (services[0]?.forced_down) return [];
+  return [
+    `Nova has ${plural(length, "server")} on ${host}. Fix: if it is dead, cut its power and run \`openstack compute service set --disable --down ${host} nova-compute\`. Otherwise put it back, and drain it`,
+  ];
 }
 
 async function dataLeft({ hosts, stack }: Cloud, host: string): Promise<string[]> {

@@ -1,6 +1,8 @@
 import test from "ava";
 import { diskReplacement } from "../../cli/operations/replace-disk";
+import type { OpenStack } from "../../components/access/openstack";
 import type { Cloud } from "../../components/config";
+import { removalObjections } from "../../components/guards/dead-hosts";
 import { hostLife, type KnownHost } from "../../components/guards/host-life";
 import { type Options, parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { planOf } from "./support/plan";
@@ -38,6 +40,21 @@ test("a storage or compute host is removed when it is drained or absent, and not
     t.is(refusals(absent), "");
     t.regex(refusals(absent.map((host) => ({ ...host, protect: true }))), /put it back/);
   }
+});
+
+test("a dead compute host with servers is removed only if it is forced down", async (t) => {
+  const dead = cloud().hosts.find(({ name }) => name === "cmp2")!;
+  const reasons = async (servers: object[], isDown: boolean): Promise<string> => {
+    const lists: Record<string, object[]> = { servers, services: [{ forced_down: isDown }] };
+    const nova = {
+      get: (_type: string, _path: string, key: string) => Promise.resolve(lists[key]),
+    };
+    const login = (): Promise<OpenStack> => Promise.resolve(nova as unknown as OpenStack);
+    return (await removalObjections(cloud({ cmp2: null }), dead, login)).join();
+  };
+  t.is(await reasons([], false), "");
+  t.regex(await reasons([{}], false), /1 server on cmp2.*--down cmp2/);
+  t.is(await reasons([{}], true), "");
 });
 
 test("copies that would have no place are refused", (t) => {
