@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import test from "ava";
+import { parse, stringify } from "yaml";
 import { withoutSecrets } from "../../cli/project/room";
 import { Guests } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
@@ -35,10 +36,18 @@ async function cloud(...args: string[]): Promise<void> {
   if (status !== 0) throw new Error(`./cloud ${args.join(" ")} ended with ${String(status)}`);
 }
 
-function edit(pattern: RegExp, text: string): void {
-  const before = fs.readFileSync(scratch.config, "utf8");
-  if (before.search(pattern) < 0) throw new Error(`the stack file lacks ${String(pattern)}`);
-  fs.writeFileSync(scratch.config, before.replace(pattern, text));
+/** @param changes Options of old or new hosts, by name. Null removes the host. */
+function editHosts(changes: Readonly<Record<string, object | null>>): void {
+  const file = parse(fs.readFileSync(scratch.config, "utf8")) as {
+    config: { "openstack-ha:hosts": { name: string }[] };
+  };
+  const hosts = new Map(file.config["openstack-ha:hosts"].map((host) => [host.name, host]));
+  for (const [name, change] of Object.entries(changes)) {
+    if (change === null) hosts.delete(name);
+    else hosts.set(name, { name, ...hosts.get(name), ...change });
+  }
+  file.config["openstack-ha:hosts"] = [...hosts.values()];
+  fs.writeFileSync(scratch.config, stringify(file));
 }
 
 test.before("a lab gets a volume", async () => {
@@ -59,7 +68,7 @@ test.after.always(() => (scratch as Scratch | undefined)?.dispose());
 test.serial("two of three storage hosts lose their system disks", async (t) => {
   const osds = await on("sto3", OSDS);
   await on("sto1", "test -b /var/lib/ceph/osd/ceph-*/block; touch /root/old");
-  edit(/name: sto[12],/g, "$& rebuild: 2,");
+  editHosts({ sto1: { rebuild: 2 }, sto2: { rebuild: 2 } });
   await t.throwsAsync(up());
   t.regex(scratch.console, /volumes would stop without sto1 and sto2/);
 
@@ -82,7 +91,7 @@ test.serial("an OSD that keeps ending stays down until Ceph can mark it out", as
 test.serial("replace-disk gives Ceph a new disk, and racks are switched on", async (t) => {
   const old = await on("sto2", "cat /var/lib/ceph/osd/ceph-*/fsid");
   await on("sto2", "systemctl stop ceph-osd.target; blkdiscard --force /dev/openstack-ha-ceph");
-  edit(/^config:\n/m, "$&  openstack-ha:ceph: {failureDomain: rack}\n");
+  await cloud("config", "set", "ceph.failureDomain", "rack");
   await cloud("host", "replace-disk", "sto2");
   t.regex(scratch.console, /sto1 moves to the rack rack1/);
   await up();
@@ -92,15 +101,11 @@ test.serial("replace-disk gives Ceph a new disk, and racks are switched on", asy
 });
 
 test.serial("a drained storage host and a dead compute host are removed", async (t) => {
-  edit(
-    /^.*name: sto3,.*\n/m,
-    "$&    - {name: sto4, roles: [storage], id: 44, failureDomain: rack1}\n",
-  );
-  edit(/name: sto1,/, "$& state: drained,");
-  edit(/name: cmp2,/, "$& state: absent,");
+  editHosts({ sto4: { roles: ["storage"], id: 44, failureDomain: "rack1" } });
+  editHosts({ sto1: { state: "drained" }, cmp2: { state: "absent" } });
   await up();
   await powerOff("cmp2");
-  edit(/^.*name: (sto1|cmp2),.*\n/gm, "");
+  editHosts({ sto1: null, cmp2: null });
   await up();
   t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto1/);
   const services = await (
@@ -115,7 +120,7 @@ test.serial("a drained storage host and a dead compute host are removed", async 
 
 test.serial("a new storage host takes the place of a dead one", async (t) => {
   await powerOff("sto4");
-  edit(/name: sto4,/, "$& state: absent,");
+  editHosts({ sto4: { state: "absent" } });
   // With two of three copies, the cloud is not healthy.
   await cloud(
     "run",
@@ -128,7 +133,7 @@ test.serial("a new storage host takes the place of a dead one", async (t) => {
     "--stack",
     STACK,
   );
-  edit(/\{ ?name: sto4,.*/, "{name: sto5, roles: [storage], id: 45, failureDomain: rack1}");
+  editHosts({ sto4: null, sto5: { roles: ["storage"], id: 45, failureDomain: "rack1" } });
   await up();
   t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto4/);
   t.is(await checksum(), written);
