@@ -29,7 +29,7 @@ const checksum = (): Promise<string> =>
 const admin = (): Promise<OpenStack> => OpenStack.admin(openLab(STACK).outputs);
 const powerOff = (host: string): Promise<string> =>
   run("scripts/lab/lab", ["power", STACK, "off", host], 120);
-const up = (): Promise<void> => cloud("up", "--yes", "--skip-preview", "--skip-first-server");
+const up = (): Promise<void> => cloud("up", "--yes", "--skip-first-server", "--", "--skip-preview");
 
 async function cloud(...args: string[]): Promise<void> {
   const status = await scratch.cloud(...args);
