@@ -110,6 +110,7 @@ command("init", "write a site's own project into this folder")
       .default("lab"),
   )
   .option("--keystone-only", "three controllers with Keystone, and no other service")
+  .option("--one-host", "one host with all roles, without high availability")
   .option("--name <name>", "the project's name (default: that of the folder)")
   .option(
     "--secrets-provider <url>",

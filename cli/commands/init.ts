@@ -9,6 +9,7 @@ import { createSeed } from "../project/state";
 interface Options {
   readonly backend: Site["backend"];
   readonly keystoneOnly?: boolean;
+  readonly oneHost?: boolean;
   readonly name?: string;
   readonly secretsProvider?: string;
 }
@@ -18,12 +19,13 @@ const IGNORED = ["node_modules/", ".cloud/"];
 /** Writes a project into the working directory, and creates its first stack. If that fails, it leaves no file. */
 export function run(
   stack: string,
-  { backend, keystoneOnly = false, name, secretsProvider }: Options,
+  { backend, keystoneOnly = false, oneHost = false, name, secretsProvider }: Options,
 ): void {
   const folder = process.cwd();
   const site = {
     backend,
     keystoneOnly,
+    oneHost,
     stack,
     name: name ?? path.basename(folder).replace(/[^\w.-]+/g, "-"),
   };

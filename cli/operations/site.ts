@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { parseDocument, stringify, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Cloud } from "../../components/config";
 import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+import { roles } from "../../components/config/schema";
 
 /** The files of a site's new project. */
 
@@ -12,6 +13,7 @@ export interface Site {
   readonly stack: string;
   readonly backend: Cloud["backend"];
   readonly keystoneOnly: boolean;
+  readonly oneHost?: boolean;
 }
 
 const STACK_FILES: Readonly<Record<Cloud["backend"], string>> = {
@@ -38,12 +40,22 @@ export function projectFiles(site: Site): Record<string, string> {
   };
 }
 
-function stackFile({ backend, keystoneOnly }: Site): string {
-  const text = read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
+function stackFile({ backend, keystoneOnly, oneHost }: Site): string {
+  const whole = read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
+  const text = oneHost ? firstHostAlone(whole) : whole;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #
 # All options are in node_modules/${NAMESPACE}/docs/options.md. To check this file: ./cloud config check
 ${keystoneOnly ? controllersAlone(text) : text}`;
+}
+
+function firstHostAlone(text: string): string {
+  const document = parseDocument(text);
+  const hosts = document.getIn(["config", `${NAMESPACE}:hosts`]) as YAMLSeq<YAMLMap>;
+  hosts.items = hosts.items.slice(0, 1);
+  hosts.items[0]!.set("roles", document.createNode(roles, { flow: true }));
+  document.setIn(["config", `${NAMESPACE}:highAvailability`], false);
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }
 
 function controllersAlone(text: string): string {

@@ -85,6 +85,19 @@ function crowded({ hosts }: Judged, what: string, names: readonly string[], most
 
 export const RULES: readonly Rule[] = [
   {
+    name: "three-controllers",
+    severity: "advisory",
+    demand: "Outside the lab, a cloud has three or more controllers.",
+    reason: "A single controller has the only copy of the databases. A trial cloud may accept it.",
+    fix: "keep nothing of value in this cloud, or deploy one with three controllers",
+    find: (plan) => {
+      const [only, ...others] = withRole(plan, "controller");
+      return plan.lab || only === undefined || others.length > 0
+        ? []
+        : [`hosts: ${only} is the only controller, so the cloud stops with it, and is lost with its disk`];
+    },
+  },
+  {
     name: "ceph-two-at-least",
     severity: "advisory",
     demand: "Ceph confirms a write when two hosts have it.",
@@ -92,6 +105,8 @@ export const RULES: readonly Rule[] = [
     fix: "set ceph.replicas to 3 and ceph.minReplicas to 2",
     find: (plan) => {
       const least = ceph(plan)?.min_size ?? 2;
+      // A lab's copies are all on one disk.
+      if (plan.lab && withRole(plan, "storage").length < 3) return [];
       return least < 2 ? [`ceph.minReplicas: expected 2 or more, got ${least}`] : [];
     },
   },

@@ -7,6 +7,8 @@ import { type ServiceName, servicesIn } from "../services";
 import { keystoneUrl } from "./oslo";
 import { removedServices } from "../core/removal";
 import { vipUrl } from "../core/url";
+import { hasOneController, isOnlyController } from "../config/availability";
+import { asRebuilt } from "../hosts/host";
 
 /** What an account of the cloud's own services may do: anything, and act for a user whose token has run out. */
 const SERVICE_ROLES = ["admin", "service"] as const;
@@ -78,7 +80,8 @@ export class Registration extends pulumi.ComponentResource {
             userId,
           },
           // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
-          { ...options, ignoreChanges: ["roleId"] },
+          // They get new ones only when the only controller is reinstalled.
+          { ...options, ignoreChanges: hasOneController(context.cloud) ? [] : ["roleId"] },
         ),
     );
   }
@@ -145,7 +148,8 @@ export function apiOptions(
   dependsOn: readonly pulumi.Resource[],
 ): pulumi.CustomResourceOptions {
   // It goes with the cloud: nothing is deleted through an API that is about to vanish.
-  const machine = hosts[0]?.machine;
+  const only = hosts.find((host) => isOnlyController(cloud, host));
+  const machine = (only ?? hosts[0])?.machine;
   const provider = new openstack.Provider(`${name}-provider`, adminLogin({ cloud, secrets }), {
     parent,
   });
@@ -153,6 +157,8 @@ export function apiOptions(
     parent,
     provider,
     dependsOn: [...dependsOn],
+    // Its databases are lost with its system disk.
+    ...(only ? asRebuilt(only) : {}),
     ...(machine ? { deletedWith: machine } : {}),
   };
 }

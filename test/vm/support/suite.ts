@@ -1,0 +1,98 @@
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import test, { type ExecutionContext } from "ava";
+import { parseDocument } from "yaml";
+import { stackCloud } from "../../../cli/project/stack";
+import { stackOutputs } from "../../../cli/project/state";
+import { OpenStack } from "../../../components/access/openstack";
+import { onHost } from "../../../components/access/ssh";
+import { ROOT } from "../../../components/core/paths";
+import { collect } from "../../../components/core/process";
+import { keystoneUrl } from "../../../components/openstack/oslo";
+
+/** A suite on emulated virtual machines. It takes hours, so it goes on after the last test that passed. ../site is its hypervisor. */
+
+const { LIBVIRT_DEFAULT_URI: uri, STACK = "", SUITE_FOLDER } = process.env;
+if (SUITE_FOLDER === undefined) throw new Error("this suite needs its hypervisor. Fix: use tools/test");
+
+export const inFolder = (name: string): string => path.join(SUITE_FOLDER, name);
+
+/** The result of work that is done once, however often the suite starts. */
+export async function once<T>(name: string, work: () => Promise<T>): Promise<T> {
+  const file = inFolder(`done/${name.replace(/\W+/g, "-")}.json`);
+  if (!fs.existsSync(file)) {
+    const result = await work();
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    fs.writeFileSync(file, JSON.stringify([result]));
+  }
+  return (JSON.parse(fs.readFileSync(file, "utf8")) as [T])[0];
+}
+
+/** A test that is not repeated once it has passed. */
+export function stage(title: string, body: (t: ExecutionContext) => Promise<void>): void {
+  test.serial(title, async (t) => {
+    const logs = await once(title, async () => {
+      const began = Date.now();
+      const commit = execFileSync("git", ["describe", "--always", "--dirty", "--exclude=*"]).toString().trim();
+      const attempt = await t.try(body);
+      attempt.commit({ retainLogs: !attempt.passed });
+      if (!attempt.passed) throw new Error("the next run goes on with this test");
+      return [...attempt.logs, `passed at ${commit} in ${((Date.now() - began) / 60_000).toFixed(1)} min`];
+    });
+    for (const line of logs) t.log(line);
+    t.pass();
+  });
+}
+
+/** What a command of ./cloud prints, which is shown as it goes. @throws Error if it fails. */
+export async function cloud(command: string): Promise<string> {
+  const { status, stdout, stderr } = await collect("./cloud", command.split(" "), {
+    cwd: ROOT,
+    onOutput: (data) => process.stderr.write(data),
+  });
+  if (status !== 0) throw new Error(`./cloud ${command} failed: ${stderr.slice(-2000)}`);
+  return stdout;
+}
+
+export const healthy = (): Promise<string> => cloud("status --wait 7200");
+
+export function virsh(verb: string, host: string): string {
+  return execFileSync("virsh", ["--quiet", verb, `${STACK}-${host}`]).toString().trim();
+}
+
+export async function ssh(name: string, command: string, input = ""): Promise<string> {
+  const host = stackCloud(STACK).hosts.find((each) => each.name === name)!;
+  return (await onHost(STACK, host, command, { input, limitSeconds: 60 })).trim();
+}
+
+export const bootId = (host: string): Promise<string> => ssh(host, "cat /proc/sys/kernel/random/boot_id");
+
+/** At the internal VIP: this process doesn't trust the certificate of the public one. */
+export function admin(): Promise<OpenStack> {
+  const authUrl = keystoneUrl(stackCloud(STACK), "internal");
+  const password = stackOutputs(STACK).adminPassword;
+  return OpenStack.login({ authUrl, password, user: "admin", project: "admin", vip: "internal" });
+}
+
+/** The steps of docs/libvirt.md. */
+export async function deploy(): Promise<string> {
+  await once("stack file", async () => {
+    const read = (name: string): string => fs.readFileSync(inFolder(name), "utf8").trim();
+    const { sites } = JSON.parse(read("settings.json")) as { sites: object };
+    const file = parseDocument(fs.readFileSync(path.join(__dirname, `../${STACK}.yaml`), "utf8"));
+    for (const [option, value] of Object.entries({
+      aptSources: Object.keys(sites).map((each) => `deb http://10.85.0.1:3142/${each} ${each} main`),
+      hypervisors: [{ name: "local", uri, kvm: false, fence: { hostKey: read("host_key.pub") } }],
+      pool: inFolder("pool"),
+    }))
+      file.setIn(["config", "openstack-ha:libvirt", option], value);
+    fs.writeFileSync(path.join(ROOT, `Pulumi.${STACK}.yaml`), String(file));
+    const certificate = `.cloud/${STACK}/self-signed.pem`;
+    await cloud(`certificate self-sign ${certificate}`);
+    await cloud(`config set tls.certificate ${certificate}`);
+    await cloud(`config set tls.authority ${certificate}`);
+    fs.writeFileSync(inFolder("authorized_keys"), await cloud("precheck --public-key"));
+  });
+  return cloud("up --yes");
+}

@@ -1,0 +1,103 @@
+import * as fs from "node:fs";
+import { type Guest, Guests } from "../../components/access/guests";
+import { eventually, type Json } from "../../components/access/openstack";
+import { collect } from "../../components/core/process";
+import { admin, bootId, cloud, deploy, healthy, inFolder, once, ssh, stage, virsh } from "./support/suite";
+
+// A whole cloud on one virtual machine, from a plain Debian: what a lab of containers can't show.
+
+const HOST = "one";
+const PASSED = /all \d+ checks passed/;
+
+async function guests(): Promise<Guests> {
+  fs.mkdirSync(inFolder("servers"), { recursive: true });
+  return new Guests(await admin(), "vm", inFolder("servers"));
+}
+
+const server = (): Promise<Guest> =>
+  once("server", async () => {
+    const all = await guests();
+    await all.clear();
+    await all.prepare();
+    return all.boot("server");
+  });
+
+const checksum = (id: string): Promise<string> =>
+  ssh(HOST, `python3 -c '${image(id, "print(hashlib.sha256(image.read(0, 1 << 22)).hexdigest())")}'`);
+
+/** Python that works on a volume in Ceph. */
+const image = (id: string, work: string): string =>
+  `import hashlib, os, rados, rbd
+with rados.Rados(conffile="") as ceph, ceph.open_ioctx("volumes") as pool, rbd.Image(pool, "volume-${id}") as image: ${work}`;
+
+const volume = (): Promise<{ id: string; sum: string }> =>
+  once("volume", async () => {
+    const id = await (await guests()).volume("data");
+    await ssh(HOST, "python3 -", image(id, "image.write(os.urandom(1 << 22), 0)"));
+    return { id, sum: await checksum(id) };
+  });
+
+const answers = ({ floating }: Guest): Promise<boolean> =>
+  eventually(`an answer to ping from ${floating}`, 300, async () => {
+    const ping = await collect("ping", ["-n", "-c", "3", "-W", "10", floating]);
+    return ping.status === 0 || undefined;
+  });
+
+stage("up makes a healthy cloud of a plain Debian", async (t) => {
+  t.regex(await deploy(), PASSED);
+});
+
+stage("Ceph is on a block device, and Open vSwitch in the kernel", async (t) => {
+  t.is(await ssh(HOST, "stat -L -c %F /var/lib/ceph/osd/ceph-0/block"), "block special file");
+  t.is(await ssh(HOST, "ovs-appctl dpctl/dump-dps"), "system@ovs-system");
+});
+
+stage("a server is ACTIVE with a volume, and AppArmor confines it", async (t) => {
+  const { id } = await server();
+  const { id: volumeId } = await volume();
+  const api = await admin();
+  await once("attachment", () =>
+    api.ask("POST", "compute", `/servers/${id}/os-volume_attachments`, { volumeAttachment: { volumeId } }),
+  );
+  await (await guests()).volumeIs(volumeId, "in-use");
+  t.is((await api.get<Json>("compute", `/servers/${id}`, "server")).status, "ACTIVE");
+  t.regex(await ssh(HOST, `virsh domblklist ${id}`), new RegExp(`volumes/volume-${volumeId}`));
+  t.is(await ssh(HOST, "ps -o label:80= -C qemu-system-x86_64"), `libvirt-${id} (enforce)`);
+});
+
+stage("it answers at its floating IP, through the kernel's datapath", async (t) => {
+  const guest = await server();
+  await answers(guest);
+  const ping = collect("ping", ["-n", "-c", "60", guest.floating]);
+  const flows = await ssh(HOST, "sleep 5; ovs-dpctl dump-flows system@ovs-system");
+  t.true(flows.includes(`dst=${guest.floating}`), flows);
+  t.is((await ping).status, 0);
+});
+
+stage("after a reboot, the cloud is healthy and the server answers", async (t) => {
+  const before = await once("boot id", () => bootId(HOST));
+  if ((await bootId(HOST)) === before) await cloud(`host reboot ${HOST}`);
+  t.regex(await healthy(), PASSED);
+  t.not(await bootId(HOST), before);
+  t.true(await answers(await server()));
+  const { id, sum } = await volume();
+  t.is(await checksum(id), sum);
+});
+
+stage("after its system disk is reinstalled, the volume has its data", async (t) => {
+  const { id, sum } = await volume();
+  await once("replace", async () => {
+    await ssh(HOST, "touch /root/old && sync");
+    virsh("destroy", HOST);
+    await cloud(`host replace ${HOST}`);
+  });
+  t.regex(await cloud("up --yes"), PASSED);
+  t.notRegex(await ssh(HOST, "ls /root"), /old/);
+  t.is(await checksum(id), sum);
+});
+
+stage("destroy deletes the machine and its disks", async (t) => {
+  await cloud("destroy --yes");
+  t.throws(() => virsh("domstate", HOST));
+  t.deepEqual(fs.readdirSync(inFolder("pool")), []);
+});
