@@ -6,6 +6,7 @@ import { type Cloud, type HostConfig, presentHosts } from "../config";
 import { Secrets } from "../secrets";
 import { checkOnHost } from "../access/ssh";
 import { table as textTable } from "../core/text";
+import { clockOffsets, wrongClocks } from "./clocks";
 
 /**
  * The health of every service on every host, asked all at once and changing nothing: by the checks that the last step of each
@@ -76,7 +77,14 @@ export async function cloudHealth(
     );
     return entries.length > 0 ? hostHealth(cloud, host, entries) : [];
   });
-  return (await Promise.all(asked)).flat();
+  const health = (await Promise.all(asked)).flat();
+  const hasClock = ({ ok, service }: Health): boolean => ok && service === "base";
+  if (!health.some(hasClock)) return health;
+  const clocks = wrongClocks(await clockOffsets(cloud));
+  return health.map((each) => {
+    const detail = hasClock(each) ? clocks.get(each.host) : undefined;
+    return detail === undefined ? each : { ...each, ok: false, detail };
+  });
 }
 
 async function hostHealth(

@@ -232,7 +232,7 @@ export class Libvirt extends pulumi.ComponentResource {
       `libvirt-size-${host.name}`,
       {
         create: `${scriptCommand("vm/host")} size`,
-        environment: { VM_SPEC: sortedJson(sizeSpec(spec)) },
+        environment: { VM_SPEC: sortedJson({ ...sizeSpec(spec), ...watchdogSpec(cloud, host) }) },
         dependsOn: [domain],
       },
       { deletedWith: domain },
@@ -349,6 +349,11 @@ export function hostSpec(
 /** The part of the plan that is made so in place. A rebuilt host is measured again. */
 function sizeSpec({ uri, domain, vcpus, memoryMiB, disksGiB, rebuild }: HostSpec): object {
   return { uri, domain, vcpus, memoryMiB, disksGiB, rebuild };
+}
+
+/** SBD needs a watchdog device, which the provider can't declare. */
+function watchdogSpec(cloud: Cloud, { roles }: HostConfig): object {
+  return cloud.fencing.method === "sbd" && roles.includes("controller") ? { watchdog: true } : {};
 }
 
 /**

@@ -51,7 +51,7 @@ export async function cloud(command: string): Promise<string> {
     cwd: ROOT,
     onOutput: (data) => process.stderr.write(data),
   });
-  if (status !== 0) throw new Error(`./cloud ${command} failed: ${stderr.slice(-2000)}`);
+  if (status !== 0) throw new Error(`./cloud ${command} failed: ${(stdout + stderr).slice(-4000)}`);
   return stdout;
 }
 
