@@ -2,7 +2,7 @@ import type { Impact, Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
 import { MEMBER } from "../../components/hosts/members";
 import { secretsIn } from "../../components/core/step";
-import type { Plan } from "../plan";
+import { documentOf, nameOf, type Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
 import { ACCOUNT } from "../../components/openstack/registration";
 
@@ -35,10 +35,11 @@ type Effect = Pick<Event, "what" | "how" | "notice"> &
 
 export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
   const files = changedFiles(changes);
+  const alone = servicesOnOneHost(plan);
   const found = changes.flatMap((change) =>
     [
       ...removals(change, changes),
-      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()),
+      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()).map((effect) => alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect),
       ...clusterEvents(change),
       ...otherUpdates(change),
       ...rotations(change),
@@ -218,6 +219,20 @@ function changedFiles(changes: readonly Change[]): Map<string, Map<string, Chang
   }
   return byHost;
 }
+
+/** Services whose restarts count on other hosts, and that have none. */
+function servicesOnOneHost({ steps }: Plan): Set<string> {
+  const installs = steps
+    .filter(({ urn }) => nameOf(urn).includes("-install-"))
+    .flatMap(({ newState }) => documentOf(newState)?.step ?? []);
+  const hosts = ({ name }: Service): number =>
+    new Set(installs.filter(({ service }) => service === name).map(({ host }) => host)).size;
+  return new Set(
+    SERVICES.filter((each) => each.mode === "active/active" && hosts(each) === 1).map(({ name }) => name),
+  );
+}
+
+const NO_OTHER_HOST = { notice: "all who use it: no other host takes over", apiCallsMayFail: true };
 
 function restarts({ after, op }: Change, files: ReadonlyMap<string, ChangedFile>): Effect[] {
   // What runs for the first time interrupts nothing.

@@ -4,6 +4,8 @@
 TIME_FACTOR=${TIME_FACTOR:-1}
 
 if ((TIME_FACTOR > 1)); then
+  export SYSTEMD_BUS_TIMEOUT=$((25 * TIME_FACTOR))
+
   # timeout [--OPTION...] SECONDS COMMAND...
   timeout() {
     local options=()

@@ -522,3 +522,16 @@ test("a secret in a new version changes the files that it is in", (t) => {
   );
   t.regex(report(plan, STACK), /secret `keystone-db`: version 1 to 2, used by configure: `ctl1`/);
 });
+
+test("a restart on the only host of a service can fail API calls", (t) => {
+  const mayFail = (...hosts: string[]): boolean[] =>
+    eventsOf({
+      steps: hosts.flatMap((host) => [
+        { ...update(host, { stage: "install" }, { stage: "install" }), op: "same" },
+        update(host, file("a"), file("b")),
+        update(host, { stage: "start" }, { stage: "start" }),
+      ]),
+    }).map(({ apiCallsMayFail }) => apiCallsMayFail);
+  t.deepEqual(mayFail("ctl1"), [true]);
+  t.deepEqual(mayFail("ctl1", "ctl2", "ctl3"), [false]);
+});
