@@ -24,6 +24,7 @@ import { violations } from "./rules";
 import { healthySeconds, type Skippable, skipped } from "./skip";
 import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
+import { growthRefusals } from "./one-controller";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -49,7 +50,7 @@ export class Guards {
   checkChange(): void {
     const { cloud, known, life, secrets } = this;
     if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
-    refuse([...life.refusals, ...rotationRefusals(cloud, this.state)]);
+    refuse([...life.refusals, ...growthRefusals(known, cloud), ...rotationRefusals(cloud, this.state)]);
     for (const line of life.lines) void pulumi.log.info(line);
   }
 

@@ -128,6 +128,11 @@ export function transportUrl(cloud: Cloud): string {
   return url("rabbit", brokers.join(","), "/");
 }
 
+/** For the section DEFAULT of a service that waits for answers on the message bus. oslo.messaging's own limit is 60 s. */
+export function callTimeout({ timeFactor }: Cloud): Section {
+  return timeFactor === 1 ? {} : { rpc_response_timeout: 60 * timeFactor };
+}
+
 /** Quorum queues for everything, and streams for what goes to all. */
 export function rabbitSection(): Section {
   return {

@@ -26,6 +26,7 @@ import { CommandLines, initialState, machineState, type Residue } from "./suppor
 import { reach } from "./reach";
 import { createStack, WrittenVolume } from "./services";
 import { ROOT, cloudFolder } from "../../components/core/paths";
+import { removeAndAddHeat } from "./removal";
 
 /**
  * A whole cloud, from nothing to nothing: the committed development stack, with controllers that also carry network and
@@ -275,36 +276,7 @@ if (release) {
 
   test.serial("a removed service stops, and comes back with its data", async (t) => {
     t.timeout(30 * 60_000);
-    const admin = (): Promise<OpenStack> => OpenStack.admin(lab.outputs);
-    const template = { heat_template_version: "2021-04-16" };
-    const { id } = await (
-      await admin()
-    ).post<{ id: string }>("orchestration", "/stacks", "stack", { stack_name: "kept", template });
-    const trusts = "SELECT id, trustee_user_id FROM keystone.trust WHERE deleted_at IS NULL";
-    const trusted = await sql(trusts);
-    t.truthy(trusted);
-    const file = fs.readFileSync(scratch.config, "utf8");
-
-    await printed("config unset services");
-    t.regex(await printed("preview --report"), /heat.*stops.*Its data and its account stay/);
-    await printed("up --skip-first-server");
-    for (const host of ["ctl1", "ctl2", "ctl3"]) {
-      t.notRegex(await printed(`ssh ${host} ps -eo user`), /heat|barbican/);
-      t.is(await printed(`ssh ${host} systemctl show -P UnitFileState heat-engine`), "disabled\n");
-    }
-    const without = await admin();
-    t.throws(() => without.endpoint("orchestration"));
-    t.regex(await printed("preview"), /^0 changes$/m);
-
-    fs.writeFileSync(scratch.config, file);
-    await printed("up --skip-first-server");
-    const api = await admin();
-    t.is(
-      (await api.get<Json>("orchestration", `/stacks/kept/${id}`, "stack")).stack_status,
-      "CREATE_COMPLETE",
-    );
-    t.is(await sql(trusts), trusted);
-    await api.remove("orchestration", `/stacks/kept/${id}`);
+    await removeAndAddHeat(t, lab, scratch.config);
   });
 
   test.serial(

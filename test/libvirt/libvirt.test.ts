@@ -108,7 +108,7 @@ test.serial("a machine is made, boots, and gets its base", async (t) => {
   t.log(`up: ${seconds(up)} s`);
 
   t.is(ssh("cat /etc/hostname"), HOST);
-  t.is(ssh("sysctl -n net.ipv4.tcp_retries2"), "4", "base has configured it");
+  t.is(ssh("sysctl -n net.ipv4.ip_nonlocal_bind"), "1", "base has configured it");
   t.deepEqual(ssh("ip -brief -4 address | awk '{ print $1, $3 }' | sort").split("\n"), [
     "ext0 10.85.3.11/24",
     "lo 127.0.0.1/8",
@@ -193,7 +193,7 @@ test.serial("a rebuild makes a new machine, and runs its steps on it again", asy
   t.is(up.status, 0, up.stdout + up.stderr);
   t.log(`rebuilt: ${seconds(up)} s`);
   t.not(ssh("cat /etc/machine-id"), before);
-  t.is(ssh("sysctl -n net.ipv4.tcp_retries2"), "4", "base has configured it again");
+  t.is(ssh("sysctl -n net.ipv4.ip_nonlocal_bind"), "1", "base has configured it again");
   t.regex(hypervisor.virsh("vol-list", "libvirt"), /root-ctl1-2\.qcow2/);
   t.notRegex(hypervisor.virsh("vol-list", "libvirt"), /root-ctl1\.qcow2/);
 });

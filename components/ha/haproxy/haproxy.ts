@@ -150,7 +150,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
   // Every 500 ms the checks took most of a core at rest.
   const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
   const pace = frontend.costlyCheck
-    ? `inter ${5 * inter}ms downinter ${inter}ms`
+    ? `inter ${5 * inter * cloud.timeFactor}ms downinter ${inter * cloud.timeFactor}ms`
     : `inter ${inter}ms`;
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;

@@ -245,7 +245,7 @@ ${primitive(
   { class: "systemd", type: "haproxy" },
   {},
   [
-    { name: "monitor", interval: `${cloud.pacemaker.monitorSeconds}s`, timeout },
+    { name: "monitor", interval: limit(cloud, cloud.pacemaker.monitorSeconds), timeout },
     { name: "start", interval: "0s", timeout },
     { name: "stop", interval: "0s", timeout, onFail: "ignore" },
   ],
@@ -301,7 +301,7 @@ function virtualIp(
     [
       {
         name: "monitor",
-        interval: `${cloud.pacemaker.monitorSeconds}s`,
+        interval: limit(cloud, cloud.pacemaker.monitorSeconds),
         timeout: limit(cloud, 20),
       },
       { name: "start", interval: "0s", timeout: limit(cloud, 20) },

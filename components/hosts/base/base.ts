@@ -4,7 +4,7 @@ import { once } from "../../config/once";
 import type { Check } from "../../core/document";
 import { lines } from "../../core/render";
 import { runsOn } from "../../core/runs-on";
-import { type Service, type Target, tcp } from "../../core/service";
+import { type Service, type Target, tcp, type ServiceFiles } from "../../core/service";
 import { firewallFiles } from "../firewall";
 
 const OWN_UNITS = "/etc/openstack-ha/units";
@@ -32,6 +32,7 @@ export const base: Service = {
       content: (target) => ({
         files: {
           ...firewallFiles(target),
+          ...slowStarts(target.cloud),
           [OWN_UNITS]: { content: lines(...ownUnits(target)) },
           "/etc/hosts": { content: etcHosts(target.cloud) },
           "/etc/hostname": { content: `${target.host.name}\n` },
@@ -44,12 +45,22 @@ export const base: Service = {
             ),
           },
         },
+        ...(target.cloud.timeFactor === 1 ? { absent: [SLOW_STARTS] } : {}),
         ...check(target.cloud, target.host),
         script: "base/configure.sh",
       }),
     },
   },
 };
+
+/** For all services. It sorts after their own drop-ins. */
+const SLOW_STARTS = "/etc/systemd/system/service.d/zz-openstack-ha-time.conf";
+
+/** No unit of the cloud needs more than ten minutes to start on a real server. */
+function slowStarts({ timeFactor }: Cloud): ServiceFiles {
+  if (timeFactor === 1) return {};
+  return { [SLOW_STARTS]: { content: lines("[Service]", `TimeoutStartSec=${600 * timeFactor}`) } };
+}
 
 /** Patterns of the units whose failure makes a host unhealthy. */
 function ownUnits({ host, services }: Target): string[] {

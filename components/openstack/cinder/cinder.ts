@@ -9,8 +9,7 @@ import {
   keyManagerSections,
   rabbitSection,
   serviceUserSection,
-  transportUrl,
-} from "../oslo";
+  transportUrl, callTimeout } from "../oslo";
 import { url } from "../../core/url";
 import { tempest } from "./tempest";
 
@@ -64,6 +63,7 @@ const api = apiService({
       glance_catalog_info: "image:glance:internalURL",
       my_ip: host.addresses.management,
       transport_url: transportUrl(cloud),
+      ...callTimeout(cloud),
     },
     [BACKEND]: {
       rbd_ceph_conf: "/etc/ceph/ceph.conf",

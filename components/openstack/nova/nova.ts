@@ -14,8 +14,7 @@ import {
   keystoneUrl,
   rabbitSection,
   serviceUserSection,
-  transportUrl,
-} from "../oslo";
+  transportUrl, callTimeout } from "../oslo";
 import { ovnDatabase } from "../ovn/ovn";
 import { hostUrl, vipUrl } from "../../core/url";
 import { tempest } from "./tempest";
@@ -142,6 +141,7 @@ export function commonSections(
       my_ip: host.addresses.management,
       state_path: "/var/lib/nova",
       transport_url: transportUrl(cloud),
+      ...callTimeout(cloud),
     },
     cinder: {
       ...accountSection(cloud, "cinder"),

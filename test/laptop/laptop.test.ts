@@ -1,0 +1,51 @@
+import * as fs from "node:fs";
+import test from "ava";
+import { withoutSecrets } from "../../cli/project/room";
+import { removeAndAddHeat } from "../cloud/removal";
+import { initialState } from "../cloud/support/machine";
+import { Scratch } from "../cloud/support/scratch";
+import { openLab, run } from "../support/lab";
+import { eventually, OpenStack, type Thing } from "../../components/access/openstack";
+
+// The smallest lab, as docs/one-host.md describes it.
+
+const STACK = "laptoptest";
+
+let scratch: Scratch;
+
+const printed = (command: string): Promise<string> => run("./cloud", command.split(" "), 2400);
+
+test.before(() => {
+  initialState(STACK);
+  const file = withoutSecrets(fs.readFileSync("Pulumi.laptop.yaml", "utf8"));
+  scratch = new Scratch(STACK, file.replaceAll("10.76.", "10.75."));
+});
+
+test.after.always(() => scratch.dispose());
+
+test.serial("one host is a whole cloud, whose servers keep what they write to a volume", async (t) => {
+  await printed("config set services [heat]");
+  t.is(await scratch.cloud("up"), 0);
+  t.regex(scratch.console, /openstack-ha-first-two has read it/);
+});
+
+test.serial("a removed service stops, and comes back with its data", (t) =>
+  removeAndAddHeat(t, openLab(STACK), scratch.config),
+);
+
+test.serial("a server starts again after a reboot of the host", async (t) => {
+  const [, address] = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))!;
+  await printed("host reboot one");
+  t.truthy(await eventually("an answer of the server", 300, () => run("ping", ["-c1", address!], 20)));
+});
+
+test.serial("the host is reinstalled only when it is off, and is an empty cloud then", async (t) => {
+  await printed("host replace one");
+  await t.throwsAsync(printed("up"), { message: /has the only copy of the cloud's databases/ });
+  await printed("lab power off one");
+  t.is(await scratch.cloud("up", "--skip-first-server"), 0);
+  const api = await OpenStack.admin(openLab(STACK).outputs);
+  t.deepEqual(await api.get("compute", "/servers", "servers"), []);
+  t.like(await api.get<Thing[]>("image", "/v2/images", "images"), [{ name: "test" }]);
+  t.regex(await printed("preview"), /^0 changes$/m);
+});
