@@ -7,6 +7,7 @@ import { hostsAlike } from "../../components/openstack/nova-compute/disks";
 import { GUEST_SECONDS } from "../../components/openstack/nova-compute/nova-compute";
 import { plural } from "../../components/core/text";
 import { stackOutputs } from "../project/state";
+import { isOnlyController } from "../../components/config/availability";
 
 /** Reboot hosts one at a time, without an outage: servers move away first, and the next host waits until all is healthy. */
 
@@ -32,7 +33,11 @@ export async function reboot(cloud: Cloud, hosts: readonly HostConfig[], say: Sa
   for (const host of hosts) {
     needMajority(cloud, host);
     needHealth(cloud, `before ${host.name} reboots`, await unlessInterrupted(cloudHealth(cloud)));
-    const nova = host.roles.includes("compute") ? await NovaHost.find(cloud, host.name) : undefined;
+    const isCompute = host.roles.includes("compute");
+    const serversStop = isCompute && hasNoSpare(cloud, host);
+    if (serversStop)
+      say(`${host.name}: its servers (VMs) shut down, and start again after the boot`);
+    const nova = isCompute && !serversStop ? await NovaHost.find(cloud, host.name) : undefined;
     try {
       await unlessInterrupted(rebootHost(cloud, host, nova, say));
     } finally {
@@ -45,6 +50,14 @@ export async function reboot(cloud: Cloud, hosts: readonly HostConfig[], say: Sa
     );
     say(`${host.name} is back, and the cloud healthy`);
   }
+}
+
+/** A cloud without high availability accepts that servers stop with their host. Nova itself stops with the only controller. */
+function hasNoSpare(cloud: Cloud, host: HostConfig): boolean {
+  const others = hostsWith(cloud, "compute").filter(
+    (each) => each !== host && each.state === "active",
+  );
+  return !cloud.highAvailability && (others.length === 0 || isOnlyController(cloud, host));
 }
 
 async function rebootHost(

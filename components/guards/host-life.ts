@@ -6,6 +6,7 @@ import { isLost } from "./storage-life";
 import { onHost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
+import { isOnlyController } from "../config/availability";
 
 /** What a changed list of hosts means for quorum and data, from the configuration and the stack's state. */
 
@@ -168,7 +169,8 @@ export function hostLife(
       parts.push(
         `gateways: ${others(host, "network") || "no host"} ${others(host, "network").includes(",") ? "carry" : "carries"} floating IPs and routers until it is back`,
       );
-    if (host.roles.includes("compute")) parts.push("its servers (VMs) start again when it is back");
+    if (host.roles.includes("compute") && !isOnlyController({ hosts }, host))
+      parts.push("its servers (VMs) start again when it is back");
     lines.push(parts.join("; "));
     if (host.state === "drained")
       refusals.push(

@@ -24,7 +24,8 @@ import { violations } from "./rules";
 import { healthySeconds, type Skippable, skipped } from "./skip";
 import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
-import { growthRefusals } from "./one-controller";
+import { growthRefusals, stillHasDatabases } from "./one-controller";
+import { isOnlyController } from "../config/availability";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -50,7 +51,11 @@ export class Guards {
   checkChange(): void {
     const { cloud, known, life, secrets } = this;
     if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
-    refuse([...life.refusals, ...growthRefusals(known, cloud), ...rotationRefusals(cloud, this.state)]);
+    refuse([
+      ...life.refusals,
+      ...growthRefusals(known, cloud),
+      ...rotationRefusals(cloud, this.state),
+    ]);
     for (const line of life.lines) void pulumi.log.info(line);
   }
 
@@ -160,6 +165,9 @@ export class Guards {
     if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
     const asked = [
       ...life.rebuilt.map((host) => objections(cloud, host)),
+      ...life.rebuilt
+        .filter((host) => isOnlyController(cloud, host))
+        .map((host) => stillHasDatabases(cloud, host)),
       storageObjections(cloud, life.rebuilt),
       ...dead.map((host) => removalObjections(cloud, host, () => this.login(outputs, "internal"))),
     ].map((each) => each.catch((error: unknown) => [(error as Error).message]));

@@ -1,12 +1,10 @@
-import { isUnreached, onHost } from "../access/ssh";
+import { onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { hasOneController } from "../config/availability";
 import type { KnownHost } from "./host-life";
+import { isLost } from "./storage-life";
 
 /** What protects a cloud whose only controller has the only copy of the databases. */
-
-export const DATABASES_LOST =
-  "it is the only controller, so the cloud forgets all users, networks, servers (VMs), images and volumes";
 
 /** New controllers would be a majority with empty databases. */
 export function growthRefusals(known: readonly KnownHost[], cloud: Cloud): string[] {
@@ -17,13 +15,16 @@ export function growthRefusals(known: readonly KnownHost[], cloud: Cloud): strin
 }
 
 /** Reasons not to reinstall the only controller. */
-export async function stillHasDatabases({ backend, stack }: Cloud, host: HostConfig): Promise<string[]> {
+export async function stillHasDatabases(
+  { backend, stack }: Cloud,
+  host: HostConfig,
+): Promise<string[]> {
   // On bare metal, `up` deletes no disk.
   if (backend === "inventory") return [];
   try {
     await onHost(stack, host, "true", { limitSeconds: 40 });
   } catch (error) {
-    if (isUnreached(error) && /timed out|no route/i.test(error.message)) return [];
+    if (isLost({ backend }, error)) return [];
     throw error;
   }
   return [

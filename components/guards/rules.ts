@@ -94,7 +94,9 @@ export const RULES: readonly Rule[] = [
       const [only, ...others] = withRole(plan, "controller");
       return plan.lab || only === undefined || others.length > 0
         ? []
-        : [`hosts: ${only} is the only controller, so the cloud stops with it, and is lost with its disk`];
+        : [
+            `hosts: ${only} is the only controller, so the cloud stops with it, and is lost with its disk`,
+          ];
     },
   },
   {

@@ -39,7 +39,10 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
   const found = changes.flatMap((change) =>
     [
       ...removals(change, changes),
-      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()).map((effect) => alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect),
+      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()).map(
+        (effect) =>
+          alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect,
+      ),
       ...clusterEvents(change),
       ...otherUpdates(change),
       ...rotations(change),
@@ -228,7 +231,9 @@ function servicesOnOneHost({ steps }: Plan): Set<string> {
   const hosts = ({ name }: Service): number =>
     new Set(installs.filter(({ service }) => service === name).map(({ host }) => host)).size;
   return new Set(
-    SERVICES.filter((each) => each.mode === "active/active" && hosts(each) === 1).map(({ name }) => name),
+    SERVICES.filter((each) => each.mode === "active/active" && hosts(each) === 1).map(
+      ({ name }) => name,
+    ),
   );
 }
 

@@ -23,11 +23,14 @@ test.before(() => {
 
 test.after.always(() => scratch.dispose());
 
-test.serial("one host is a whole cloud, whose servers keep what they write to a volume", async (t) => {
-  await printed("config set services [heat]");
-  t.is(await scratch.cloud("up"), 0);
-  t.regex(scratch.console, /openstack-ha-first-two has read it/);
-});
+test.serial(
+  "one host is a whole cloud, whose servers keep what they write to a volume",
+  async (t) => {
+    await printed("config set services [heat]");
+    t.is(await scratch.cloud("up"), 0);
+    t.regex(scratch.console, /openstack-ha-first-two has read it/);
+  },
+);
 
 test.serial("a removed service stops, and comes back with its data", (t) =>
   removeAndAddHeat(t, openLab(STACK), scratch.config),
@@ -36,16 +39,21 @@ test.serial("a removed service stops, and comes back with its data", (t) =>
 test.serial("a server starts again after a reboot of the host", async (t) => {
   const [, address] = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))!;
   await printed("host reboot one");
-  t.truthy(await eventually("an answer of the server", 300, () => run("ping", ["-c1", address!], 20)));
+  t.truthy(
+    await eventually("an answer of the server", 300, () => run("ping", ["-c1", address!], 20)),
+  );
 });
 
-test.serial("the host is reinstalled only when it is off, and is an empty cloud then", async (t) => {
-  await printed("host replace one");
-  await t.throwsAsync(printed("up"), { message: /has the only copy of the cloud's databases/ });
-  await printed("lab power off one");
-  t.is(await scratch.cloud("up", "--skip-first-server"), 0);
-  const api = await OpenStack.admin(openLab(STACK).outputs);
-  t.deepEqual(await api.get("compute", "/servers", "servers"), []);
-  t.like(await api.get<Thing[]>("image", "/v2/images", "images"), [{ name: "test" }]);
-  t.regex(await printed("preview"), /^0 changes$/m);
-});
+test.serial(
+  "the host is reinstalled only when it is off, and is an empty cloud then",
+  async (t) => {
+    await printed("host replace one");
+    await t.throwsAsync(printed("up"), { message: /has the only copy of the cloud's databases/ });
+    await printed("lab power off one");
+    t.is(await scratch.cloud("up", "--skip-first-server"), 0);
+    const api = await OpenStack.admin(openLab(STACK).outputs);
+    t.deepEqual(await api.get("compute", "/servers", "servers"), []);
+    t.like(await api.get<Thing[]>("image", "/v2/images", "images"), [{ name: "test" }]);
+    t.regex(await printed("preview"), /^0 changes$/m);
+  },
+);

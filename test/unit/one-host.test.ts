@@ -28,15 +28,27 @@ test("Ceph keeps as many copies as there are storage hosts", (t) => {
 
 test("init writes a valid cloud of one host for each backend", (t) => {
   for (const backend of ["lab", "libvirt", "inventory"] as const) {
-    const files = projectFiles({ backend, name: "site", stack: "dev", keystoneOnly: false, oneHost: true });
+    const files = projectFiles({
+      backend,
+      name: "site",
+      stack: "dev",
+      keystoneOnly: false,
+      oneHost: true,
+    });
     const { hosts } = parsedCloud(optionsOf(files["Pulumi.dev.yaml"]!), "dev");
-    t.deepEqual(hosts.map(({ roles }) => roles), [["controller", "compute", "network", "storage"]]);
+    t.deepEqual(
+      hosts.map(({ roles }) => roles),
+      [["controller", "compute", "network", "storage"]],
+    );
   }
 });
 
 test("no two services of the host write the same file", async (t) => {
   const paths = filesOf(await plan).map(({ path }) => path);
-  t.deepEqual(paths.filter((path, i) => paths.indexOf(path) !== i), []);
+  t.deepEqual(
+    paths.filter((path, i) => paths.indexOf(path) !== i),
+    [],
+  );
 });
 
 test("nova-compute gets the operator's options, and leaves memory to the control plane", async (t) => {

@@ -10,9 +10,15 @@ test("timeFactor stretches every step, and not the time until a host counts as d
   const plain = await planOf(options);
   const slow = await planOf({ ...options, timeFactor: 7 });
   const timeouts = (plan: typeof plain, factor: number) =>
-    new Map(stepsOf(plan).map(({ document, resource }) => [resource.name, factor * document.step.timeout]));
+    new Map(
+      stepsOf(plan).map(({ document, resource }) => [
+        resource.name,
+        factor * document.step.timeout,
+      ]),
+    );
   t.deepEqual(timeouts(slow, 1), timeouts(plain, 7));
-  const corosync = (plan: typeof plain) => filesOn(plan, "ctl1").get("/etc/corosync/corosync.conf")!.content;
+  const corosync = (plan: typeof plain) =>
+    filesOn(plan, "ctl1").get("/etc/corosync/corosync.conf")!.content;
   t.is(corosync(slow), corosync(plain));
 });
 
@@ -20,13 +26,16 @@ test("timeFactor stretches the limits in a step's script", async (t) => {
   const host = room(t);
   for (const name of ["curl", "timeout"]) host.program(name, 'echo "$*"');
   const script = `${host.usePrograms}output "$(timeout --signal=KILL 3 ceph 5)"; output "$(curl --retry 2 --max-time 10 url)"`;
-  const run = async (timeFactor: number) => (await host.apply(step({ step: { timeFactor }, script }))).stdout;
+  const run = async (timeFactor: number) =>
+    (await host.apply(step({ step: { timeFactor }, script }))).stdout;
   t.is(await run(7), "unchanged\n--signal=KILL 21 ceph 5\n--retry 2 --max-time 70 url\n");
   t.is(await run(1), "unchanged\n--signal=KILL 3 ceph 5\n--retry 2 --max-time 10 url\n");
 });
 
 const clocks = (...ranges: [number, number][]) =>
-  [...wrongClocks(new Map(ranges.map(([least, most], i) => [`ctl${i + 1}`, { least, most }])))].join("\n");
+  [
+    ...wrongClocks(new Map(ranges.map(([least, most], i) => [`ctl${i + 1}`, { least, most }]))),
+  ].join("\n");
 
 test("a clock that differs from the other hosts' is named", (t) => {
   t.regex(clocks([0, 1], [3600, 3601], [0, 1]), /^ctl2,its clock is 3600 s ahead.*$/);

@@ -2,7 +2,18 @@ import * as fs from "node:fs";
 import { type Guest, Guests } from "../../components/access/guests";
 import { eventually, type Json } from "../../components/access/openstack";
 import { collect } from "../../components/core/process";
-import { admin, bootId, cloud, deploy, healthy, inFolder, once, ssh, stage, virsh } from "./support/suite";
+import {
+  admin,
+  bootId,
+  cloud,
+  deploy,
+  healthy,
+  inFolder,
+  once,
+  ssh,
+  stage,
+  virsh,
+} from "./support/suite";
 
 // A whole cloud on one virtual machine, from a plain Debian: what a lab of containers can't show.
 
@@ -23,7 +34,10 @@ const server = (): Promise<Guest> =>
   });
 
 const checksum = (id: string): Promise<string> =>
-  ssh(HOST, `python3 -c '${image(id, "print(hashlib.sha256(image.read(0, 1 << 22)).hexdigest())")}'`);
+  ssh(
+    HOST,
+    `python3 -c '${image(id, "print(hashlib.sha256(image.read(0, 1 << 22)).hexdigest())")}'`,
+  );
 
 /** Python that works on a volume in Ceph. */
 const image = (id: string, work: string): string =>
@@ -57,7 +71,9 @@ stage("a server is ACTIVE with a volume, and AppArmor confines it", async (t) =>
   const { id: volumeId } = await volume();
   const api = await admin();
   await once("attachment", () =>
-    api.ask("POST", "compute", `/servers/${id}/os-volume_attachments`, { volumeAttachment: { volumeId } }),
+    api.ask("POST", "compute", `/servers/${id}/os-volume_attachments`, {
+      volumeAttachment: { volumeId },
+    }),
   );
   await (await guests()).volumeIs(volumeId, "in-use");
   t.is((await api.get<Json>("compute", `/servers/${id}`, "server")).status, "ACTIVE");

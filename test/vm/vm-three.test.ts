@@ -27,13 +27,24 @@ async function failover(t: ExecutionContext, fail: (host: string) => unknown): P
   } finally {
     await writer.stop();
   }
-  await eventually(`${victim} booted again`, 60, async () => !before.includes(await bootId(victim)) || undefined);
+  await eventually(
+    `${victim} booted again`,
+    60,
+    async () => !before.includes(await bootId(victim)) || undefined,
+  );
   t.regex(await healthy(), PASSED);
   const after = await bootIds();
-  t.deepEqual(HOSTS.filter((_, i) => before[i] !== after[i]), [victim]);
+  t.deepEqual(
+    HOSTS.filter((_, i) => before[i] !== after[i]),
+    [victim],
+  );
   for (const host of HOSTS) {
     const rows = (await ssh(host, "mariadb -BN", "SELECT id FROM keystone.region")).split("\n");
-    t.deepEqual(writer.confirmed.filter((id) => !rows.includes(id)), [], `lost on ${host}`);
+    t.deepEqual(
+      writer.confirmed.filter((id) => !rows.includes(id)),
+      [],
+      `lost on ${host}`,
+    );
   }
   t.log(`${writer.confirmed.length} confirmed writes`);
 }
@@ -59,13 +70,22 @@ stage("a controller is switched off: fence_virsh starts it, and no write is lost
 
 stage("a clock jumps an hour ahead and back: status names it, and nothing restarts", async (t) => {
   const processes = (): Promise<string[]> =>
-    Promise.all(HOSTS.map((host) => ssh(host, "pidof corosync pacemakerd mariadbd haproxy; systemctl show -P MainPID rabbitmq-server keystone")));
+    Promise.all(
+      HOSTS.map((host) =>
+        ssh(
+          host,
+          "pidof corosync pacemakerd mariadbd haproxy; systemctl show -P MainPID rabbitmq-server keystone",
+        ),
+      ),
+    );
   const before = [await bootIds(), await processes()];
   const host = await ssh("ctl1", "crmadmin --dc_lookup --quiet");
   await ssh(host, "date --set '+1 hour'");
   try {
     await setTimeout(60_000);
-    await t.throwsAsync(cloud("status"), { message: new RegExp(`${host} base: its clock is \\d+ s ahead`) });
+    await t.throwsAsync(cloud("status"), {
+      message: new RegExp(`${host} base: its clock is \\d+ s ahead`),
+    });
   } finally {
     await ssh(host, "date --set '-1 hour'");
   }
@@ -83,7 +103,9 @@ stage("the running cloud changes to SBD, and no host reboots", async (t) => {
   t.deepEqual(await bootIds(), before);
 });
 
-stage("a controller loses its networks: SBD resets it, and no write is lost", (t) => failover(t, isolate));
+stage("a controller loses its networks: SBD resets it, and no write is lost", (t) =>
+  failover(t, isolate),
+);
 
 stage("the running cloud changes back to fence_virsh, and no host reboots", async (t) => {
   const before = await bootIds();

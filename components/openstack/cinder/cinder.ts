@@ -9,7 +9,9 @@ import {
   keyManagerSections,
   rabbitSection,
   serviceUserSection,
-  transportUrl, callTimeout } from "../oslo";
+  transportUrl,
+  callTimeout,
+} from "../oslo";
 import { url } from "../../core/url";
 import { tempest } from "./tempest";
 

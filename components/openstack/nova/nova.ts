@@ -14,7 +14,9 @@ import {
   keystoneUrl,
   rabbitSection,
   serviceUserSection,
-  transportUrl, callTimeout } from "../oslo";
+  transportUrl,
+  callTimeout,
+} from "../oslo";
 import { ovnDatabase } from "../ovn/ovn";
 import { hostUrl, vipUrl } from "../../core/url";
 import { tempest } from "./tempest";

@@ -14,7 +14,8 @@ import { keystoneUrl } from "../../../components/openstack/oslo";
 /** A suite on emulated virtual machines. It takes hours, so it goes on after the last test that passed. ../site is its hypervisor. */
 
 const { LIBVIRT_DEFAULT_URI: uri, STACK = "", SUITE_FOLDER } = process.env;
-if (SUITE_FOLDER === undefined) throw new Error("this suite needs its hypervisor. Fix: use tools/test");
+if (SUITE_FOLDER === undefined)
+  throw new Error("this suite needs its hypervisor. Fix: use tools/test");
 
 export const inFolder = (name: string): string => path.join(SUITE_FOLDER, name);
 
@@ -34,11 +35,16 @@ export function stage(title: string, body: (t: ExecutionContext) => Promise<void
   test.serial(title, async (t) => {
     const logs = await once(title, async () => {
       const began = Date.now();
-      const commit = execFileSync("git", ["describe", "--always", "--dirty", "--exclude=*"]).toString().trim();
+      const commit = execFileSync("git", ["describe", "--always", "--dirty", "--exclude=*"])
+        .toString()
+        .trim();
       const attempt = await t.try(body);
       attempt.commit({ retainLogs: !attempt.passed });
       if (!attempt.passed) throw new Error("the next run goes on with this test");
-      return [...attempt.logs, `passed at ${commit} in ${((Date.now() - began) / 60_000).toFixed(1)} min`];
+      return [
+        ...attempt.logs,
+        `passed at ${commit} in ${((Date.now() - began) / 60_000).toFixed(1)} min`,
+      ];
     });
     for (const line of logs) t.log(line);
     t.pass();
@@ -58,7 +64,9 @@ export async function cloud(command: string): Promise<string> {
 export const healthy = (): Promise<string> => cloud("status --wait 7200");
 
 export function virsh(verb: string, host: string): string {
-  return execFileSync("virsh", ["--quiet", verb, `${STACK}-${host}`]).toString().trim();
+  return execFileSync("virsh", ["--quiet", verb, `${STACK}-${host}`])
+    .toString()
+    .trim();
 }
 
 export async function ssh(name: string, command: string, input = ""): Promise<string> {
@@ -66,7 +74,8 @@ export async function ssh(name: string, command: string, input = ""): Promise<st
   return (await onHost(STACK, host, command, { input, limitSeconds: 60 })).trim();
 }
 
-export const bootId = (host: string): Promise<string> => ssh(host, "cat /proc/sys/kernel/random/boot_id");
+export const bootId = (host: string): Promise<string> =>
+  ssh(host, "cat /proc/sys/kernel/random/boot_id");
 
 /** At the internal VIP: this process doesn't trust the certificate of the public one. */
 export function admin(): Promise<OpenStack> {
@@ -82,7 +91,9 @@ export async function deploy(): Promise<string> {
     const { sites } = JSON.parse(read("settings.json")) as { sites: object };
     const file = parseDocument(fs.readFileSync(path.join(__dirname, `../${STACK}.yaml`), "utf8"));
     for (const [option, value] of Object.entries({
-      aptSources: Object.keys(sites).map((each) => `deb http://10.85.0.1:3142/${each} ${each} main`),
+      aptSources: Object.keys(sites).map(
+        (each) => `deb http://10.85.0.1:3142/${each} ${each} main`,
+      ),
       hypervisors: [{ name: "local", uri, kvm: false, fence: { hostKey: read("host_key.pub") } }],
       pool: inFolder("pool"),
     }))

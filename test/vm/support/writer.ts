@@ -42,7 +42,11 @@ export class Writer {
     const region: Thing = { id: `written-${start}` };
     const ok = await fetch(`${this.api.endpoint("identity").replace(/\/v3\/?$/, "")}/v3/regions`, {
       method: "POST",
-      headers: { connection: "close", "content-type": "application/json", "x-auth-token": this.api.header },
+      headers: {
+        connection: "close",
+        "content-type": "application/json",
+        "x-auth-token": this.api.header,
+      },
       body: JSON.stringify({ region }),
       signal: AbortSignal.timeout(TIMEOUT_MS),
     }).then(
