@@ -52,8 +52,14 @@ ${keystoneOnly ? controllersAlone(text) : text}`;
 function firstHostAlone(text: string): string {
   const document = parseDocument(text);
   const hosts = document.getIn(["config", `${NAMESPACE}:hosts`]) as YAMLSeq<YAMLMap>;
-  hosts.items = hosts.items.slice(0, 1);
-  hosts.items[0]!.set("roles", document.createNode(roles, { flow: true }));
+  const first = hosts.items[0]!;
+  const disks = hosts.items.find((host) => host.has("disks"))?.get("disks");
+  hosts.items = [first];
+  first.set("roles", document.createNode(roles, { flow: true }));
+  first.delete("bmc");
+  if (disks) first.set("disks", disks);
+  // The example's settings are for three racks.
+  document.deleteIn(["config", `${NAMESPACE}:ceph`]);
   document.setIn(["config", `${NAMESPACE}:highAvailability`], false);
   return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }

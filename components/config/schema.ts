@@ -427,7 +427,7 @@ const libvirt = z
       )
       .meta({
         description:
-          "Package sources of new and replaced hosts, instead of those in the image. Default: the image's.",
+          "Package sources of new and replaced hosts, instead of those in the image.",
         examples: [["deb http://mirror.example.org/debian trixie main"]],
       })
       .default([]),

@@ -95,7 +95,7 @@ export const RULES: readonly Rule[] = [
       return plan.lab || only === undefined || others.length > 0
         ? []
         : [
-            `hosts: ${only} is the only controller, so the cloud stops with it, and is lost with its disk`,
+            `hosts: expected three controllers, got only ${only}. The cloud stops with it, and is lost with its disk`,
           ];
     },
   },

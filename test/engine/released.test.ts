@@ -6,12 +6,14 @@ import { readRecording, type Recording, STACK } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
 
+/** Only the state forgets this volume (retainOnDelete). The hosts' disks stay on it. */
+const FORMER_IMAGE = /^delete libvirt-base-/;
+
 /** Each release, with the losses that do its clouds no harm. */
 const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
-  "58e6c2a": [],
+  "58e6c2a": [FORMER_IMAGE],
   "406dae8": [
-    // Only the state forgets this volume (retainOnDelete). The hosts' disks stay on it.
-    /^delete libvirt-base-/,
+    FORMER_IMAGE,
     // The command that built the test image. Deleting it runs nothing.
     /^delete content-guest$/,
   ],

@@ -83,7 +83,7 @@ test("the runner is compared by the files of the script that brings it", (t) => 
   t.deepEqual(
     Object.entries(files).map(([file, { mode }]) => [file, mode]),
     [
-      ...["api", "locks", "packages", "sql", "units", "lib"].map((name) => [
+      ...["api", "locks", "packages", "sql", "time", "units", "lib"].map((name) => [
         `/usr/local/lib/openstack-ha/${name}.sh`,
         "0644",
       ]),

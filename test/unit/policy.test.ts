@@ -79,6 +79,10 @@ function selfSigned(days: number): string {
 const expired = readFileSync(path.join(__dirname, "../fixtures/tls/expired.pem"), "utf8");
 
 const BROKEN: Readonly<Record<string, () => Judged>> = {
+  "three-controllers": () => ({
+    ...withCertificate(selfSigned(90)),
+    hosts: dev.hosts.filter(({ name }) => !["ctl2", "ctl3"].includes(name)),
+  }),
   "ceph-two-at-least": () => withParams({ min_size: 1, size: 2 }),
   "monitors-spread copies-spread": () => together("ctl1", "ctl2"),
   "monitors-spread copies-spread gateways-spread": () => together("ctl1", "ctl2", "ctl3"),

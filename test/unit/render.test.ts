@@ -69,6 +69,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
     same.filter((option) => !/^(?:inventory|libvirt)\./.test(option)),
     [
       "backend",
+      "highAvailability",
       "fencing.method",
       "instanceHa.enabled",
       "seed",

@@ -13,7 +13,7 @@ import { eventsOf, isFor } from "../../plan/report/events";
 import { LEAST_LIMIT, report } from "../../plan/report/markdown";
 import { withoutSecrets } from "../../cli/project/room";
 import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
-import { parsedCloud } from "../fixtures/config/fixtures";
+import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { temporaryFolder } from "./support/runner";
@@ -390,7 +390,8 @@ test.serial(
   "what is said of a changed file covers every file that a start step looks at, and only such as there are",
   async (t) => {
     const options = { ...development.options, services: [...optionalServices] };
-    const steps = stepsOf(await planOf(options)).map(({ document }) => document);
+    const plans = [await planOf(options), await planOf(readStackFile("Pulumi.laptop.yaml"))];
+    const steps = plans.flatMap(stepsOf).map(({ document }) => document);
     // Or taken away, where an option leaves it out.
     const written = new Set(
       steps.flatMap(({ absent = [], files = {} }) => [...Object.keys(files), ...absent]),
@@ -524,12 +525,14 @@ test("a secret in a new version changes the files that it is in", (t) => {
 });
 
 test("a restart on the only host of a service can fail API calls", (t) => {
+  const service = "memcached";
+  const conf = (text: string): Wanted => ({ service, ...file(text, "/etc/memcached.conf") });
   const mayFail = (...hosts: string[]): boolean[] =>
     eventsOf({
       steps: hosts.flatMap((host) => [
-        { ...update(host, { stage: "install" }, { stage: "install" }), op: "same" },
-        update(host, file("a"), file("b")),
-        update(host, { stage: "start" }, { stage: "start" }),
+        { ...update(host, { service, stage: "install" }, { service, stage: "install" }), op: "same" },
+        update(host, conf("a"), conf("b")),
+        update(host, { service, stage: "start" }, { service, stage: "start" }),
       ]),
     }).map(({ apiCallsMayFail }) => apiCallsMayFail);
   t.deepEqual(mayFail("ctl1"), [true]);

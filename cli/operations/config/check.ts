@@ -25,6 +25,7 @@ function checkFileNames(cloud: Cloud): void {
     providerNic: "",
     confinesGuests: true,
     connection: { host: host.name },
+    fencing: { address: "", agent: "", parameters: {}, files: {} },
     up: [],
   }));
   refuseUnusedOptions(cloud, iniFiles({ cloud, hosts } as Context));

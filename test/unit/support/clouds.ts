@@ -30,6 +30,7 @@ export const five: SnapshotCloud = {
   options: {
     region: "Region.North_2",
     backend: "lab",
+    timeFactor: 2,
     networks: {
       management: { cidr: "172.20.0.0/22", mtu: 9000, vlan: 20, gateway: "172.20.3.254" },
       tunnel: { cidr: "172.20.4.0/22", mtu: 9000, vlan: 21 },

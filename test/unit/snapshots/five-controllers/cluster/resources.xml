@@ -5,21 +5,21 @@
       <nvpair id="fence-alpha-parameters-disable_timeout" name="disable_timeout" value="0"/>
       <nvpair id="fence-alpha-parameters-ip" name="ip" value="172.20.0.211"/>
       <nvpair id="fence-alpha-parameters-ipmitool_path" name="ipmitool_path" value="/usr/local/lib/openstack-ha/ipmitool"/>
-      <nvpair id="fence-alpha-parameters-ipmitool_timeout" name="ipmitool_timeout" value="2"/>
+      <nvpair id="fence-alpha-parameters-ipmitool_timeout" name="ipmitool_timeout" value="3"/>
       <nvpair id="fence-alpha-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-alpha-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-alpha-parameters-pcmk_host_list" name="pcmk_host_list" value="alpha"/>
       <nvpair id="fence-alpha-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-alpha-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-alpha-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
-      <nvpair id="fence-alpha-parameters-power_timeout" name="power_timeout" value="40"/>
+      <nvpair id="fence-alpha-parameters-power_timeout" name="power_timeout" value="80"/>
       <nvpair id="fence-alpha-parameters-power_wait" name="power_wait" value="4"/>
       <nvpair id="fence-alpha-parameters-retry_on" name="retry_on" value="2"/>
       <nvpair id="fence-alpha-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-alpha-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-alpha-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-alpha-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-alpha-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="fence-bravo-2" class="stonith" type="fence_ipmilan_async">
@@ -28,21 +28,21 @@
       <nvpair id="fence-bravo-2-parameters-disable_timeout" name="disable_timeout" value="0"/>
       <nvpair id="fence-bravo-2-parameters-ip" name="ip" value="172.20.0.212"/>
       <nvpair id="fence-bravo-2-parameters-ipmitool_path" name="ipmitool_path" value="/usr/local/lib/openstack-ha/ipmitool"/>
-      <nvpair id="fence-bravo-2-parameters-ipmitool_timeout" name="ipmitool_timeout" value="2"/>
+      <nvpair id="fence-bravo-2-parameters-ipmitool_timeout" name="ipmitool_timeout" value="3"/>
       <nvpair id="fence-bravo-2-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-bravo-2-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-bravo-2-parameters-pcmk_host_list" name="pcmk_host_list" value="bravo-2"/>
       <nvpair id="fence-bravo-2-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-bravo-2-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-bravo-2-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
-      <nvpair id="fence-bravo-2-parameters-power_timeout" name="power_timeout" value="40"/>
+      <nvpair id="fence-bravo-2-parameters-power_timeout" name="power_timeout" value="80"/>
       <nvpair id="fence-bravo-2-parameters-power_wait" name="power_wait" value="4"/>
       <nvpair id="fence-bravo-2-parameters-retry_on" name="retry_on" value="2"/>
       <nvpair id="fence-bravo-2-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-bravo-2-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-bravo-2-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-bravo-2-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-bravo-2-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="fence-charlie" class="stonith" type="fence_ipmilan_async">
@@ -51,21 +51,21 @@
       <nvpair id="fence-charlie-parameters-disable_timeout" name="disable_timeout" value="0"/>
       <nvpair id="fence-charlie-parameters-ip" name="ip" value="172.20.0.213"/>
       <nvpair id="fence-charlie-parameters-ipmitool_path" name="ipmitool_path" value="/usr/local/lib/openstack-ha/ipmitool"/>
-      <nvpair id="fence-charlie-parameters-ipmitool_timeout" name="ipmitool_timeout" value="2"/>
+      <nvpair id="fence-charlie-parameters-ipmitool_timeout" name="ipmitool_timeout" value="3"/>
       <nvpair id="fence-charlie-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-charlie-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-charlie-parameters-pcmk_host_list" name="pcmk_host_list" value="charlie"/>
       <nvpair id="fence-charlie-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-charlie-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-charlie-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
-      <nvpair id="fence-charlie-parameters-power_timeout" name="power_timeout" value="40"/>
+      <nvpair id="fence-charlie-parameters-power_timeout" name="power_timeout" value="80"/>
       <nvpair id="fence-charlie-parameters-power_wait" name="power_wait" value="4"/>
       <nvpair id="fence-charlie-parameters-retry_on" name="retry_on" value="2"/>
       <nvpair id="fence-charlie-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-charlie-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-charlie-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-charlie-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-charlie-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="fence-delta" class="stonith" type="fence_ipmilan_async">
@@ -74,21 +74,21 @@
       <nvpair id="fence-delta-parameters-disable_timeout" name="disable_timeout" value="0"/>
       <nvpair id="fence-delta-parameters-ip" name="ip" value="172.20.0.214"/>
       <nvpair id="fence-delta-parameters-ipmitool_path" name="ipmitool_path" value="/usr/local/lib/openstack-ha/ipmitool"/>
-      <nvpair id="fence-delta-parameters-ipmitool_timeout" name="ipmitool_timeout" value="2"/>
+      <nvpair id="fence-delta-parameters-ipmitool_timeout" name="ipmitool_timeout" value="3"/>
       <nvpair id="fence-delta-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-delta-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-delta-parameters-pcmk_host_list" name="pcmk_host_list" value="delta"/>
       <nvpair id="fence-delta-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-delta-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-delta-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
-      <nvpair id="fence-delta-parameters-power_timeout" name="power_timeout" value="40"/>
+      <nvpair id="fence-delta-parameters-power_timeout" name="power_timeout" value="80"/>
       <nvpair id="fence-delta-parameters-power_wait" name="power_wait" value="4"/>
       <nvpair id="fence-delta-parameters-retry_on" name="retry_on" value="2"/>
       <nvpair id="fence-delta-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-delta-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-delta-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-delta-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-delta-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="fence-echo" class="stonith" type="fence_ipmilan_async">
@@ -97,21 +97,21 @@
       <nvpair id="fence-echo-parameters-disable_timeout" name="disable_timeout" value="0"/>
       <nvpair id="fence-echo-parameters-ip" name="ip" value="172.20.1.205"/>
       <nvpair id="fence-echo-parameters-ipmitool_path" name="ipmitool_path" value="/usr/local/lib/openstack-ha/ipmitool"/>
-      <nvpair id="fence-echo-parameters-ipmitool_timeout" name="ipmitool_timeout" value="2"/>
+      <nvpair id="fence-echo-parameters-ipmitool_timeout" name="ipmitool_timeout" value="3"/>
       <nvpair id="fence-echo-parameters-ipport" name="ipport" value="623"/>
       <nvpair id="fence-echo-parameters-lanplus" name="lanplus" value="1"/>
       <nvpair id="fence-echo-parameters-pcmk_host_list" name="pcmk_host_list" value="echo"/>
       <nvpair id="fence-echo-parameters-pcmk_monitor_action" name="pcmk_monitor_action" value="metadata"/>
       <nvpair id="fence-echo-parameters-pcmk_off_retries" name="pcmk_off_retries" value="1"/>
       <nvpair id="fence-echo-parameters-pcmk_reboot_retries" name="pcmk_reboot_retries" value="1"/>
-      <nvpair id="fence-echo-parameters-power_timeout" name="power_timeout" value="40"/>
+      <nvpair id="fence-echo-parameters-power_timeout" name="power_timeout" value="80"/>
       <nvpair id="fence-echo-parameters-power_wait" name="power_wait" value="4"/>
       <nvpair id="fence-echo-parameters-retry_on" name="retry_on" value="2"/>
       <nvpair id="fence-echo-parameters-username" name="username" value="admin"/>
     </instance_attributes>
     <operations>
-      <op id="fence-echo-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-echo-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-echo-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-echo-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="fence-silent" class="stonith" type="fence_silent">
@@ -121,8 +121,8 @@
       <nvpair id="fence-silent-parameters-seconds" name="seconds" value="6"/>
     </instance_attributes>
     <operations>
-      <op id="fence-silent-start-0s" name="start" interval="0s" timeout="60s"/>
-      <op id="fence-silent-stop-0s" name="stop" interval="0s" timeout="60s"/>
+      <op id="fence-silent-start-0s" name="start" interval="0s" timeout="120s"/>
+      <op id="fence-silent-stop-0s" name="stop" interval="0s" timeout="120s"/>
     </operations>
   </primitive>
   <primitive id="vip-internal" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -136,9 +136,9 @@
       <nvpair id="vip-internal-parameters-nic" name="nic" value="mgmt0"/>
     </instance_attributes>
     <operations>
-      <op id="vip-internal-monitor-7s" name="monitor" interval="7s" timeout="20s"/>
-      <op id="vip-internal-start-0s" name="start" interval="0s" timeout="20s"/>
-      <op id="vip-internal-stop-0s" name="stop" interval="0s" timeout="20s"/>
+      <op id="vip-internal-monitor-14s" name="monitor" interval="14s" timeout="40s"/>
+      <op id="vip-internal-start-0s" name="start" interval="0s" timeout="40s"/>
+      <op id="vip-internal-stop-0s" name="stop" interval="0s" timeout="40s"/>
     </operations>
   </primitive>
   <primitive id="vip-public" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -155,17 +155,17 @@
       <nvpair id="vip-public-parameters-nic" name="nic" value="ext0"/>
     </instance_attributes>
     <operations>
-      <op id="vip-public-monitor-7s" name="monitor" interval="7s" timeout="20s"/>
-      <op id="vip-public-start-0s" name="start" interval="0s" timeout="20s"/>
-      <op id="vip-public-stop-0s" name="stop" interval="0s" timeout="20s"/>
+      <op id="vip-public-monitor-14s" name="monitor" interval="14s" timeout="40s"/>
+      <op id="vip-public-start-0s" name="start" interval="0s" timeout="40s"/>
+      <op id="vip-public-stop-0s" name="stop" interval="0s" timeout="40s"/>
     </operations>
   </primitive>
   <clone id="haproxy-clone">
     <primitive id="haproxy" class="systemd" type="haproxy">
       <operations>
-        <op id="haproxy-monitor-7s" name="monitor" interval="7s" timeout="45s"/>
-        <op id="haproxy-start-0s" name="start" interval="0s" timeout="45s"/>
-        <op id="haproxy-stop-0s" name="stop" interval="0s" timeout="45s" on-fail="ignore"/>
+        <op id="haproxy-monitor-14s" name="monitor" interval="14s" timeout="90s"/>
+        <op id="haproxy-start-0s" name="start" interval="0s" timeout="90s"/>
+        <op id="haproxy-stop-0s" name="stop" interval="0s" timeout="90s" on-fail="ignore"/>
       </operations>
     </primitive>
   </clone>
@@ -187,12 +187,12 @@
         <nvpair id="galera-parameters-wsrep_cluster_address" name="wsrep_cluster_address" value="gcomm://172.20.0.11,172.20.0.12,172.20.0.13,172.20.0.14,172.20.1.5"/>
       </instance_attributes>
       <operations>
-        <op id="galera-monitor-promoted" name="monitor" interval="30s" timeout="30s" role="Promoted"/>
-        <op id="galera-monitor-unpromoted" name="monitor" interval="3s" timeout="120s" role="Unpromoted"/>
-        <op id="galera-promote-0s" name="promote" interval="0s" timeout="900s"/>
-        <op id="galera-demote-0s" name="demote" interval="0s" timeout="120s"/>
-        <op id="galera-start-0s" name="start" interval="0s" timeout="600s"/>
-        <op id="galera-stop-0s" name="stop" interval="0s" timeout="120s"/>
+        <op id="galera-monitor-promoted" name="monitor" interval="30s" timeout="60s" role="Promoted"/>
+        <op id="galera-monitor-unpromoted" name="monitor" interval="3s" timeout="240s" role="Unpromoted"/>
+        <op id="galera-promote-0s" name="promote" interval="0s" timeout="1800s"/>
+        <op id="galera-demote-0s" name="demote" interval="0s" timeout="240s"/>
+        <op id="galera-start-0s" name="start" interval="0s" timeout="1200s"/>
+        <op id="galera-stop-0s" name="stop" interval="0s" timeout="240s"/>
       </operations>
     </primitive>
   </clone>

@@ -10,7 +10,7 @@ DATABASES = {
         "ENGINE": "django.db.backends.mysql",
         "HOST": "172.20.0.250",
         "NAME": "horizon",
-        "OPTIONS": {"connect_timeout": 60, "read_timeout": 60, "write_timeout": 60},
+        "OPTIONS": {"connect_timeout": 120, "read_timeout": 120, "write_timeout": 120},
         "PASSWORD": "${secret:horizon-db}",
         "USER": "horizon",
     }
