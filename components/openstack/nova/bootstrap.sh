@@ -7,6 +7,8 @@ DATABASE='{scheme}://{username}:{password}@{hostname}/{path}?{query}'
 transport() {
   local i brokers=
   for ((i = 1; i <= $(param brokers); i++)); do brokers+=",{username$i}:{password$i}@{hostname$i}:{port$i}"; done
+  # Nova numbers the brokers only if there are several.
+  (($(param brokers) > 1)) || brokers=${brokers//1/}
   echo "{scheme}://${brokers#,}/"
 }
 
