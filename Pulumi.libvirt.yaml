@@ -24,6 +24,7 @@ config:
       controller: {vcpus: 2, memoryMiB: 2048, diskGiB: 8}
     # libvirt's own, which asks the machine's.
     nameservers: [10.85.3.1]
-  # Emulated hosts can stall for a second.
+  # Emulated hosts are slow, and can stall for a second.
+  openstack-ha:timeFactor: 20
   openstack-ha:corosync: {token: 5000}
   openstack-ha:haproxy: {maxconn: 4000}

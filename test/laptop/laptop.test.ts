@@ -18,7 +18,7 @@ const printed = (command: string): Promise<string> => run("./cloud", command.spl
 test.before(() => {
   initialState(STACK);
   const file = withoutSecrets(fs.readFileSync("Pulumi.laptop.yaml", "utf8"));
-  scratch = new Scratch(STACK, file.replaceAll("10.76.", "10.75."));
+  scratch = new Scratch(STACK, file.replaceAll("10.78.", "10.94."));
 });
 
 test.after.always(() => scratch.dispose());

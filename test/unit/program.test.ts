@@ -744,8 +744,8 @@ test.serial("two stacks have nothing secret in common, and no identifier", async
         [...stdin.matchAll(/\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g)].map(([all]) => all),
       ),
     );
-  // The store, its three disks, and libvirt's key of it.
-  t.is(uuids(dev).size, 5);
+  // The Ceph cluster, and libvirt's key of it. An OSD gets its own when it is created.
+  t.is(uuids(dev).size, 2);
   t.deepEqual(
     [...uuids(other)].filter((uuid) => uuids(dev).has(uuid)),
     [],

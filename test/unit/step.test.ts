@@ -1109,6 +1109,7 @@ const LIBRARY_FILES = [
   "locks.sh",
   "packages.sh",
   "sql.sh",
+  "time.sh",
   "units.sh",
   "lib.sh",
   "freeze.py",

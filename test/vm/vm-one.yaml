@@ -9,6 +9,8 @@ config:
     external: {cidr: 10.85.3.0/24}
   openstack-ha:vips: {internal: 10.85.0.10, public: 10.85.3.10}
   openstack-ha:highAvailability: false
+  # Each process takes minutes to start.
+  openstack-ha:nova: {minApiProcesses: 1}
   openstack-ha:hosts:
     - {name: one, roles: [controller, compute, network, storage], id: 11}
   openstack-ha:libvirt:
