@@ -426,8 +426,7 @@ const libvirt = z
         ),
       )
       .meta({
-        description:
-          "Package sources of new and replaced hosts, instead of those in the image.",
+        description: "Package sources of new and replaced hosts, instead of those in the image.",
         examples: [["deb http://mirror.example.org/debian trixie main"]],
       })
       .default([]),
@@ -466,7 +465,7 @@ const workers = z
       "Processes of each API on each controller, 110 to 200 MB each; Keystone has its own option. Default 2: with one, a slow request holds up the health check behind it.",
     ),
     apiThreads: integer(1, 64, 4).describe(
-      "Threads of each process of Placement, Cinder, Barbican, Heat and Nova's metadata API. Default 4.",
+      "Threads of each process of Placement, Cinder, Barbican and Heat. Default 4.",
     ),
     rpc: integer(1, 64, 1).describe(
       "Workers of each service that takes its work from the message bus. Default 1.",

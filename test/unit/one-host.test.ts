@@ -70,3 +70,9 @@ test("new controllers can't outvote the only one", (t) => {
   t.regex(growthRefusals(one.hosts, parsedCloud(validOptions(), "dev")).join(), /can't get 3/);
   t.deepEqual(growthRefusals(one.hosts, one), []);
 });
+
+test("the APIs that use eventlet have one thread: more can hang, and no other host would answer", async (t) => {
+  const files = filesOn(await plan, "one");
+  for (const api of ["nova/nova-api", "nova/nova-api-metadata", "neutron/neutron-api"])
+    t.regex(files.get(`/etc/${api}-uwsgi.ini`)!.content, /^threads = 1$/m);
+});

@@ -332,7 +332,7 @@ test("a connection knows the host's key, and is given up after 20 s", (t) => {
       t.is(value.user, "root");
       t.regex(value.hostKey as string, /^ssh-ed25519 AAAA/, name);
       t.regex(value.privateKey as string, /^-----BEGIN OPENSSH PRIVATE KEY-----/);
-      t.is(value.perDialTimeout, 10);
+      t.is(value.perDialTimeout, 10 * cloud.timeFactor);
       t.is(value.dialErrorLimit, 1);
       t.is(value.password, undefined);
     }

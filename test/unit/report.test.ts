@@ -530,7 +530,10 @@ test("a restart on the only host of a service can fail API calls", (t) => {
   const mayFail = (...hosts: string[]): boolean[] =>
     eventsOf({
       steps: hosts.flatMap((host) => [
-        { ...update(host, { service, stage: "install" }, { service, stage: "install" }), op: "same" },
+        {
+          ...update(host, { service, stage: "install" }, { service, stage: "install" }),
+          op: "same",
+        },
         update(host, conf("a"), conf("b")),
         update(host, { service, stage: "start" }, { service, stage: "start" }),
       ]),

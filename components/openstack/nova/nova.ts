@@ -60,7 +60,8 @@ export const nova: Service = apiService({
         unit: "nova-api-metadata",
         program: "nova-metadata-wsgi",
         preload: ["nova.api.metadata.wsgi"],
-        processes: 1,
+        // With eventlet's locks, two threads that serve requests at once can wait for each other for ever.
+        threads: 1,
       },
     },
     {
