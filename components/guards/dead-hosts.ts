@@ -33,9 +33,14 @@ async function serversLeft(api: OpenStack, host: string): Promise<string[]> {
   );
   if (length === 0) return [];
   const query = `/os-services?binary=nova-compute&host=${host}`;
-  const services = await api.get<{ forced_down: boolean }[]>("compute", query, "services");
+  const [service] = await api.get<{ forced_down: boolean; disabled_reason: string | null }[]>(
+    "compute",
+    query,
+    "services",
+  );
   // Nova's step then checks that the host is off, and evacuates it.
-  if (services[0]?.forced_down) return [];
+  // Instance HA's own mark is no proof: it switches a host on again.
+  if (service?.forced_down && !service.disabled_reason?.includes("openstack-ha")) return [];
   return [
     `Nova has ${plural(length, "server")} on ${host}. Fix: if it is dead, cut its power and run \`openstack compute service set --disable --down ${host} nova-compute\`. Otherwise put it back, and drain it`,
   ];

@@ -164,7 +164,12 @@ export function hostLife(
         `quorum: ${all - 1} of ${all} controllers are left until it is back (${others(host, "controller")}), and ${spare(all - 1, all)}`,
       );
     }
-    if (host.roles.includes("storage")) parts.push("data: it adopts the OSDs on its Ceph disks");
+    if (host.roles.includes("storage"))
+      parts.push(
+        backend === "inventory" && host.disks.length === 0
+          ? "data: its OSD is a file on that disk, and is lost too"
+          : "data: it adopts the OSDs on its Ceph disks",
+      );
     if (host.roles.includes("network"))
       parts.push(
         `gateways: ${others(host, "network") || "no host"} ${others(host, "network").includes(",") ? "carry" : "carries"} floating IPs and routers until it is back`,

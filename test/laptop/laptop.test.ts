@@ -39,6 +39,7 @@ test.serial("a removed service stops, and comes back with its data", (t) =>
 test.serial("a server starts again after a reboot of the host", async (t) => {
   const [, address] = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))!;
   await printed("host reboot one");
+  t.regex(await printed("ssh one journalctl -u libvirt-guests"), /Shutdown of guest \S+ complete/);
   t.truthy(
     await eventually("an answer of the server", 300, () => run("ping", ["-c1", address!], 20)),
   );

@@ -198,7 +198,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
     ...(inUserspace(cloud) ? { [HOOK]: { content: PORT_AGAIN, mode: "0755" } } : {}),
     [MIGRATION_KEY]: { content: secret("ssh-nova"), mode: "0600", owner: "nova", group: "nova" },
     [GUESTS]: { content: GUESTS_AT_SHUTDOWN },
-    [dropInPath("libvirt-guests")]: { content: GUESTS_ORDER },
+    [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
     [PROGRAM]: { content: scriptFile("nova-compute/nova-compute.py"), mode: "0755" },
     [dropInPath("nova-compute")]: {
@@ -227,15 +227,18 @@ const GUESTS_AT_SHUTDOWN = lines(
  * Units stop in the reverse order: nova-compute first, or it would record the servers as stopped and not start them again; libvirt
  * and the servers' network last.
  */
-const GUESTS_ORDER = lines(
-  "[Unit]",
-  "After=libvirtd.service openvswitch-switch.service ovn-controller.service",
-  "Before=nova-compute.service",
-  "",
-  "[Service]",
-  // Where libvirt hangs; Debian's unit would wait for ever.
-  "TimeoutStopSec=180",
-);
+const guestsOrder = ({ roles }: Pick<Host, "roles">): string =>
+  lines(
+    "[Unit]",
+    "After=libvirtd.service openvswitch-switch.service ovn-controller.service",
+    // This host's Ceph may have the only copy of their disks.
+    ...(roles.includes("storage") ? ["After=ceph-mon.target ceph-osd.target"] : []),
+    "Before=nova-compute.service",
+    "",
+    "[Service]",
+    // Where libvirt hangs; Debian's unit would wait for ever.
+    "TimeoutStopSec=180",
+  );
 
 /** What a guest has to be kept apart with, where the host can do it. */
 function qemuConf(host: Pick<Host, "confinesGuests">): string {
