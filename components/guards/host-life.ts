@@ -170,7 +170,7 @@ export function hostLife(
           ? "data: its OSD is a file on that disk, and is lost too"
           : "data: it adopts the OSDs on its Ceph disks",
       );
-    if (host.roles.includes("network"))
+    if (host.roles.includes("network") && hosts.length > 1)
       parts.push(
         `gateways: ${others(host, "network") || "no host"} ${others(host, "network").includes(",") ? "carry" : "carries"} floating IPs and routers until it is back`,
       );

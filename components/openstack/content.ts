@@ -13,6 +13,7 @@ import { formerTestImages } from "./former-image";
 import { PHYSICAL_NETWORK } from "./ovn-chassis/ovn-chassis";
 import { apiOptions } from "./registration";
 import { scriptCommand, scriptPath } from "../core/paths";
+import { inDatabases } from "./databases";
 
 /** Where the test image is built. */
 const GUEST = scriptPath("guest");
@@ -62,7 +63,7 @@ export class Content extends pulumi.ComponentResource {
     );
     const apis = options.dependsOn as pulumi.Resource[];
     return new openstack.images.Image(
-      "content-image-test",
+      inDatabases(cloud, "content-image-test"),
       {
         name: "test",
         containerFormat: "bare",

@@ -7,8 +7,8 @@ import { type ServiceName, servicesIn } from "../services";
 import { keystoneUrl } from "./oslo";
 import { removedServices } from "../core/removal";
 import { vipUrl } from "../core/url";
-import { hasOneController, isOnlyController } from "../config/availability";
-import { asRebuilt } from "../hosts/host";
+import { hasOneController } from "../config/availability";
+import { withDatabases } from "./databases";
 
 /** What an account of the cloud's own services may do: anything, and act for a user whose token has run out. */
 const SERVICE_ROLES = ["admin", "service"] as const;
@@ -148,8 +148,7 @@ export function apiOptions(
   dependsOn: readonly pulumi.Resource[],
 ): pulumi.CustomResourceOptions {
   // It goes with the cloud: nothing is deleted through an API that is about to vanish.
-  const only = hosts.find((host) => isOnlyController(cloud, host));
-  const machine = (only ?? hosts[0])?.machine;
+  const machine = hosts[0]?.machine;
   const provider = new openstack.Provider(`${name}-provider`, adminLogin({ cloud, secrets }), {
     parent,
   });
@@ -157,9 +156,8 @@ export function apiOptions(
     parent,
     provider,
     dependsOn: [...dependsOn],
-    // Its databases are lost with its system disk.
-    ...(only ? asRebuilt(only) : {}),
     ...(machine ? { deletedWith: machine } : {}),
+    ...withDatabases(cloud, name, parent),
   };
 }
 
