@@ -53,7 +53,7 @@ export class Guards {
     if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
     refuse([
       ...life.refusals,
-      ...growthRefusals(known, cloud),
+      ...growthRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
     ]);
     for (const line of life.lines) void pulumi.log.info(line);

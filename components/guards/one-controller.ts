@@ -1,14 +1,20 @@
 import { onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { hasOneController } from "../config/availability";
-import type { KnownHost } from "./host-life";
+import { knownHosts } from "./host-life";
 import { isLost } from "./storage-life";
+import { CLOUD, type State } from "../core/state";
 
 /** What protects a cloud whose only controller has the only copy of the databases. */
 
 /** New controllers would be a majority with empty databases. */
-export function growthRefusals(known: readonly KnownHost[], cloud: Cloud): string[] {
-  if (!hasOneController({ hosts: known }) || hasOneController(cloud)) return [];
+export function growthRefusals(cloud: Cloud, { resources }: State): string[] {
+  // The known hosts alone don't tell: an interrupted first update may have reached only one of three controllers.
+  const last = resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
+    Cloud | undefined;
+  const hadOne =
+    last && hasOneController(last) && hasOneController({ hosts: knownHosts(resources) });
+  if (!hadOne || hasOneController(cloud)) return [];
   return [
     `hosts: a cloud with one controller can't get ${hostsWith(cloud, "controller").length}: the new ones would outvote the one that has the data. Fix: undo the change, and deploy a new stack for high availability`,
   ];

@@ -4,6 +4,9 @@ import { growthRefusals } from "../../components/guards/one-controller";
 import { optionsOf, parsedCloud, readStackFile, validOptions } from "../fixtures/config/fixtures";
 import { planOf } from "./support/plan";
 import { documentsOn, filesOf, filesOn } from "./support/rendered";
+import type { Cloud } from "../../components/config";
+import { CLOUD, type State } from "../../components/core/state";
+import { MEMBER } from "../../components/hosts/members";
 
 const laptop = readStackFile("Pulumi.laptop.yaml");
 const plan = planOf({ ...laptop, config: { "nova.conf": { DEFAULT: { debug: true } } } });
@@ -65,10 +68,28 @@ test("nothing fences the only controller", async (t) => {
   t.false(filesOf(await plan).some(({ path }) => path.includes("bmc-password")));
 });
 
+/** The state of an update that has reached the cloud's first host. */
+const withFirstHost = (configuration: Cloud): State => ({
+  pending: [],
+  resources: [
+    { urn: "cloud", type: CLOUD, outputs: { configuration } },
+    { urn: "host-first", type: MEMBER, outputs: { ...configuration.hosts[0] } },
+  ],
+});
+
+test("a first up that reached only one of three controllers can go on", (t) => {
+  const three = parsedCloud(validOptions(), "dev");
+  t.true(three.hosts[0]!.roles.includes("controller"));
+  t.deepEqual(growthRefusals(three, withFirstHost(three)), []);
+});
+
 test("new controllers can't outvote the only one", (t) => {
   const one = parsedCloud(laptop, "dev");
-  t.regex(growthRefusals(one.hosts, parsedCloud(validOptions(), "dev")).join(), /can't get 3/);
-  t.deepEqual(growthRefusals(one.hosts, one), []);
+  t.regex(
+    growthRefusals(parsedCloud(validOptions(), "dev"), withFirstHost(one)).join(),
+    /can't get 3/,
+  );
+  t.deepEqual(growthRefusals(one, withFirstHost(one)), []);
 });
 
 test("the APIs that use eventlet have one thread: more can hang, and no other host would answer", async (t) => {
