@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { asRoot, RUNNER } from "../core/document";
-import type { HostConfig } from "../config";
+import type { Cloud, HostConfig } from "../config";
 import { collect } from "../core/process";
 import { quoted } from "../core/text";
 import { cloudFolder } from "../core/paths";
@@ -42,6 +42,12 @@ const SSH_FAILED = 255;
 /** Whether ssh did not get to the host at all. */
 export function isUnreached(error: unknown): error is HostError {
   return error instanceof HostError && error.code === SSH_FAILED;
+}
+
+/** Whether an error of SSH means that the host is gone. On bare metal nothing is deleted, and new hardware has another host key. */
+export function isLost({ backend }: Pick<Cloud, "backend">, error: unknown): boolean {
+  const { message } = error as Error;
+  return isUnreached(error) && (backend === "inventory" || /timed out|no route/i.test(message));
 }
 
 /** Whether it was the host's runner that failed, and not the way to the host. */

@@ -1,5 +1,5 @@
 import { hasOneController } from "./availability";
-import type { Cloud } from "./cloud";
+import type { Cloud, HostConfig } from "./cloud";
 import type { Candidate, Report } from "./rules";
 
 /** The rules for fencing by SBD. */
@@ -49,4 +49,8 @@ export function checkFencing(candidate: Candidate, report: Report): void {
       `use ${least} or more, or lower corosync.token`,
     );
   }
+}
+
+export function needsWatchdog(cloud: Cloud, { roles }: HostConfig): boolean {
+  return usesSbd(cloud) && roles.includes("controller");
 }

@@ -44,8 +44,9 @@ export function checkInventory(candidate: Candidate, report: Report, warn: Repor
   const whole = hasCompute(hosts);
   const told = new Set<string>();
   for (const port of portNames) reportLacking(port, candidate, whole, report);
+  const needsBmc = !hasOneController(candidate) && settings.fencing?.method === "power";
   for (const host of hosts) {
-    checkReach(host, !hasOneController(candidate) && settings.fencing?.method === "power", report);
+    checkReach(host, needsBmc, report);
     checkPorts(host, settings.inventory, told, report);
     checkDisks(host, report);
   }

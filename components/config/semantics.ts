@@ -6,7 +6,7 @@ import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
 import { minimumSeedLength } from "./schema";
-import { checkPlacement } from "./storage";
+import { checkPlacement, isRemovable } from "./storage";
 import { checkTls } from "./tls";
 import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
@@ -180,7 +180,7 @@ function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): v
 /** Guests have to go somewhere, and nobody may take out what others count on. */
 function checkDrained({ hosts, allHosts }: Candidate, report: Report): void {
   for (const { index, name, roles, state } of hosts) {
-    const others = roles.filter((role) => role !== "compute" && role !== "storage");
+    const others = roles.filter((role) => !isRemovable({ roles: [role] }));
     if (state === "drained" && others.length > 0) {
       report(
         `hosts[${index}].state`,

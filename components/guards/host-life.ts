@@ -2,8 +2,7 @@ import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/member
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
 import { isRemovable } from "../config/storage";
-import { isLost } from "./storage-life";
-import { onHost } from "../access/ssh";
+import { onHost, isLost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
 import { isOnlyController } from "../config/availability";
@@ -156,7 +155,7 @@ export function hostLife(
   }
   for (const host of rebuilt) {
     const parts = [`${host.name} is reinstalled: the data on its system disk is lost`];
-    if (host.roles.includes("controller") && others(host, "controller") === "") {
+    if (isOnlyController({ hosts }, host)) {
       parts.push("it is the only controller, so OpenStack's databases are lost too");
     } else if (host.roles.includes("controller")) {
       const all = hosts.filter(({ roles }) => roles.includes("controller")).length;
@@ -222,10 +221,7 @@ export async function objections(cloud: Cloud, host: HostConfig): Promise<string
       ({ host: where, service, detail }) =>
         `${where} ${service}: ${detail}. Fix: repair that first`,
     );
-  if (
-    host.roles.includes("controller") &&
-    staying.some(({ roles }) => roles.includes("controller"))
-  ) {
+  if (host.roles.includes("controller") && !isOnlyController(cloud, host)) {
     const state = await nodeState(staying, stack, host.name);
     if (state !== "offline") {
       wrong.push(

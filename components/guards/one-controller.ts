@@ -1,8 +1,7 @@
-import { onHost } from "../access/ssh";
+import { onHost, isLost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { hasOneController } from "../config/availability";
 import { knownHosts } from "./host-life";
-import { isLost } from "./storage-life";
 import { CLOUD, type State } from "../core/state";
 
 /** What protects a cloud whose only controller has the only copy of the databases. */

@@ -1,4 +1,4 @@
-import { isUnreached, onHost } from "../access/ssh";
+import { onHost, isLost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
 import { monitors } from "../shared/ceph-client/ceph-client";
 
@@ -58,12 +58,6 @@ async function running(
     ),
   );
   return hosts.filter((_, i) => answers[i]);
-}
-
-/** Whether an error of SSH means that the host is gone. On bare metal nothing is deleted, and new hardware has another host key. */
-export function isLost({ backend }: Pick<Cloud, "backend">, error: unknown): boolean {
-  const { message } = error as Error;
-  return isUnreached(error) && (backend === "inventory" || /timed out|no route/i.test(message));
 }
 
 async function succeeds({ stack }: Cloud, host: HostConfig, command: string): Promise<boolean> {

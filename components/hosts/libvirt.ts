@@ -18,6 +18,7 @@ import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
 import { scriptCommand } from "../core/paths";
+import { needsWatchdog } from "../config/fencing";
 
 const GIB = 1024 ** 3;
 
@@ -352,8 +353,8 @@ function sizeSpec({ uri, domain, vcpus, memoryMiB, disksGiB, rebuild }: HostSpec
 }
 
 /** SBD needs a watchdog device, which the provider can't declare. */
-function watchdogSpec(cloud: Cloud, { roles }: HostConfig): object {
-  return cloud.fencing.method === "sbd" && roles.includes("controller") ? { watchdog: true } : {};
+function watchdogSpec(cloud: Cloud, host: HostConfig): object {
+  return needsWatchdog(cloud, host) ? { watchdog: true } : {};
 }
 
 /**

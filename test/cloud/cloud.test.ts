@@ -11,6 +11,7 @@ import {
   TokenClient,
   untilHealthy,
   vipHolder,
+  printed,
 } from "../support/lab";
 import { scriptFile } from "../../components/core/document";
 import type { Frontend } from "../../components/core/service";
@@ -364,11 +365,6 @@ test.serial("destroy leaves nothing but the cache", async (t) => {
   t.is(await scratch.cloud("destroy"), 0);
   t.deepEqual(machineState(STACK), before);
 });
-
-/** What a command of ./cloud prints. @throws Error if it fails. */
-function printed(command: string): Promise<string> {
-  return run("./cloud", command.split(" "), 1200);
-}
 
 function sql(text: string): Promise<string> {
   return onHost(STACK, lab.cloud.hosts[0]!, `mariadb -BN -e '${text}'`, { limitSeconds: 20 });

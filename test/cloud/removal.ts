@@ -3,9 +3,7 @@ import type { ExecutionContext } from "ava";
 import { type Json, OpenStack } from "../../components/access/openstack";
 import { onHost } from "../../components/access/ssh";
 import { hostsWith } from "../../components/config";
-import { type Lab, run } from "../support/lab";
-
-const printed = (command: string): Promise<string> => run("./cloud", command.split(" "), 1200);
+import { type Lab, printed } from "../support/lab";
 
 /** Removes the optional services of a lab that has Heat, and adds them again. */
 export async function removeAndAddHeat(

@@ -1,10 +1,8 @@
-import * as fs from "node:fs";
 import test from "ava";
-import { withoutSecrets } from "../../cli/project/room";
 import { removeAndAddHeat } from "../cloud/removal";
 import { initialState } from "../cloud/support/machine";
-import { Scratch } from "../cloud/support/scratch";
-import { openLab, run } from "../support/lab";
+import { Scratch, committed } from "../cloud/support/scratch";
+import { openLab, run, printed } from "../support/lab";
 import { eventually, OpenStack, type Thing } from "../../components/access/openstack";
 
 // The smallest lab, as docs/one-host.md describes it.
@@ -13,12 +11,9 @@ const STACK = "laptoptest";
 
 let scratch: Scratch;
 
-const printed = (command: string): Promise<string> => run("./cloud", command.split(" "), 2400);
-
 test.before(() => {
   initialState(STACK);
-  const file = withoutSecrets(fs.readFileSync("Pulumi.laptop.yaml", "utf8"));
-  scratch = new Scratch(STACK, file.replaceAll("10.78.", "10.94."));
+  scratch = new Scratch(STACK, committed("10.94.", "laptop", "10.78."));
 });
 
 test.after.always(() => scratch.dispose());

@@ -1,15 +1,12 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
-import * as path from "node:path";
 import test from "ava";
 import { parse, stringify } from "yaml";
-import { withoutSecrets } from "../../cli/project/room";
 import { Guests } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { sshConfig } from "../../components/access/ssh";
-import { ROOT } from "../../components/core/paths";
 import { initialState, machineState, type Residue } from "../cloud/support/machine";
-import { Scratch } from "../cloud/support/scratch";
+import { Scratch, committed } from "../cloud/support/scratch";
 import { openLab, run } from "../support/lab";
 
 // A lab with separate storage hosts loses disks and hosts, and keeps a volume. The tests run in order.
@@ -52,8 +49,7 @@ function editHosts(changes: Readonly<Record<string, object | null>>): void {
 
 test.before("a lab gets a volume", async () => {
   machine = initialState(STACK);
-  const text = fs.readFileSync(path.join(ROOT, "Pulumi.segregated.yaml"), "utf8");
-  scratch = new Scratch(STACK, withoutSecrets(text).replaceAll("10.83.", "10.92."));
+  scratch = new Scratch(STACK, committed("10.92.", "segregated", "10.83."));
   await up();
   volume = `volume-${await new Guests(await admin(), "kept", os.tmpdir()).volume("volume")}`;
   const fill = `import os, rados, rbd

@@ -284,3 +284,8 @@ const OPTIONS = {
   write: { type: "boolean" },
 } as const;
 type OptionName = keyof typeof OPTIONS;
+
+/** What a command of ./cloud prints. @throws Error if it fails. */
+export function printed(command: string): Promise<string> {
+  return run("./cloud", command.split(" "), 1200);
+}

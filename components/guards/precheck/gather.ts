@@ -22,9 +22,10 @@ import {
   parseRefusal,
   type Unreached,
 } from "./facts";
-import { needsWatchdog, watchdogScript } from "./watchdog";
+import { watchdogScript } from "./watchdog";
 import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { redfishUrl } from "../../core/url";
+import { needsWatchdog } from "../../config/fencing";
 
 /** Asks all hosts and BMCs at once, and changes nothing on them. */
 

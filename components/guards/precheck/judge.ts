@@ -20,8 +20,9 @@ import {
   type Ping,
   type Unreached,
 } from "./facts";
-import { judgeWatchdog, needsWatchdog } from "./watchdog";
+import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
+import { needsWatchdog } from "../../config/fencing";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 

@@ -1,14 +1,10 @@
 import type { Cloud, HostConfig } from "../../config";
-import { usesSbd, watchdogSeconds } from "../../config/fencing";
+import { watchdogSeconds, needsWatchdog } from "../../config/fencing";
 import { readScript } from "../../core/document";
 import { lines } from "../../core/render";
 import type { HostFacts } from "./facts";
 
 /** The precheck of the watchdog device that SBD needs. */
-
-export function needsWatchdog(cloud: Cloud, { roles }: HostConfig): boolean {
-  return usesSbd(cloud) && roles.includes("controller");
-}
 
 /** More sections for base/precheck.sh. */
 export function watchdogScript(cloud: Cloud, host: HostConfig): string {

@@ -6,10 +6,10 @@ import { setTimeout } from "node:timers/promises";
 import { withoutSecrets } from "../../../cli/project/room";
 import { ROOT, cloudFolder } from "../../../components/core/paths";
 
-/** The file of the committed stack `dev` without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
-export function committed(prefix: string): string {
-  const text = fs.readFileSync(path.join(ROOT, "Pulumi.dev.yaml"), "utf8");
-  return withoutSecrets(text.replaceAll("10.77.", prefix));
+/** The file of a committed stack without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
+export function committed(prefix: string, stack = "dev", ownPrefix = "10.77."): string {
+  const text = fs.readFileSync(path.join(ROOT, `Pulumi.${stack}.yaml`), "utf8");
+  return withoutSecrets(text.replaceAll(ownPrefix, prefix));
 }
 
 /**
