@@ -42,7 +42,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
   t.true(files.length >= 11);
   for (const { cloud, content } of files) {
     const sections = haproxySections(content);
-    const { haproxy, vips } = cloud;
+    const { haproxy, timeFactor, vips } = cloud;
     const controllers = hostsWith(cloud, "controller");
     const frontends = servicesIn(cloud).flatMap((entry) => entry.frontends ?? []);
     t.deepEqual(
@@ -68,7 +68,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
         has(
           `default-server ${pace} fastinter 500ms observe layer4 error-limit 2 on-error mark-down`,
         );
-      const costly = paced("inter 10000ms downinter 2000ms");
+      const costly = paced(`inter ${10000 * timeFactor}ms downinter ${2000 * timeFactor}ms`);
       const observed = costly || paced("inter 2000ms");
       // The dashboard is where people look for one.
       const bound = cloud.tls
@@ -112,7 +112,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
       // A database has no way to say that it is about to go.
       t.is(has("http-check disable-on-404"), mode === "http", name);
       // An answer is waited for longer by what is asked less often, and by nothing else.
-      t.is(has("timeout check 10s"), observed, name);
+      t.is(has(`timeout check ${10 * timeFactor}s`), observed, name);
       t.is(
         lines.some((line) => line.startsWith("timeout check")),
         observed,

@@ -79,8 +79,8 @@ test("a database is reached through the internal VIP, by the account of its serv
     );
     const query = new URLSearchParams(url.split("?")[1]);
     t.is(query.get("charset"), "utf8mb4", label);
-    t.is(query.get("read_timeout"), "60", label);
-    t.is(query.get("write_timeout"), "60", label);
+    t.is(query.get("read_timeout"), String(60 * cloud.timeFactor), label);
+    t.is(query.get("write_timeout"), String(60 * cloud.timeFactor), label);
     for (const [name, value] of [
       ["connection_recycle_time", 600],
       ["max_pool_size", poolSize],

@@ -35,7 +35,7 @@ for (const [stack, column] of [
 ] as const) {
   test.serial(`the stack ${stack} has the time limits of its backend`, async (t) => {
     const plan = await planOf(
-      { ...readStackFile(`Pulumi.${stack}.yaml`), hosts: HOSTS },
+      { ...readStackFile(`Pulumi.${stack}.yaml`), hosts: HOSTS, timeFactor: 1 },
       { stack },
     );
     for (const row of LIMITS) {
