@@ -106,6 +106,17 @@ test("a server that hangs is killed, if another host's answers", async (t) => {
   t.is(peer.child.signalCode, null);
 });
 
+test("a command that isn't installed yet ends neither the watchdog nor the daemon", async (t) => {
+  const room = new Room(t);
+  const daemon = room.start("sleep", "600");
+  const { needs, looks } = room.counter();
+  room.watch({
+    early: { seconds: 0.3, command: ["not-installed"], needs, pid_file: room.pidFile(daemon) },
+  });
+  await looks(8);
+  t.is(daemon.signalCode, null);
+});
+
 test("an API whose workers all wait in long requests is left alone, unless it stops", async (t) => {
   const room = new Room(t);
   const { child, url } = await server(room);

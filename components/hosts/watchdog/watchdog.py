@@ -29,7 +29,7 @@ from concurrent import futures
 LOOKS = 3
 PATIENCE = 6
 # Seconds between two runs of `kill_if`, at most.
-URGENT = 5
+URGENT = 5 * int(os.environ.get("TIME_FACTOR", "1"))
 SLICE = "/sys/fs/cgroup/system.slice"
 
 
@@ -41,6 +41,9 @@ def answers(question, seconds):
             return True
         except subprocess.TimeoutExpired:
             return False
+        except FileNotFoundError:
+            # A new host is still installing it. A daemon that can't be asked doesn't count as hanging.
+            return True
     where = urllib.parse.urlsplit(question)
     connection = http.client.HTTPConnection(where.hostname, where.port, timeout=seconds)
     try:
