@@ -48,6 +48,11 @@ export function dropInPath(unit: string): string {
 /** For units that a failover needs, when all others want the processors too. */
 export const URGENT = "Nice=-10";
 
+/** For a program that polls. On a slow host, polling at the usual pace would take most of the processor. */
+export function slowerPolling({ timeFactor }: Pick<Cloud, "timeFactor">): string[] {
+  return timeFactor === 1 ? [] : [`Environment=TIME_FACTOR=${timeFactor}`];
+}
+
 /** A unit for a program of this project, which comes back whatever ended it. */
 export function programUnit(
   description: string,

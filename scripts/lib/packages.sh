@@ -41,6 +41,22 @@ upgrade_packages() {
   done
 }
 
+apt_install() {
+  local options=(-qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0
+    -o Dpkg::Options::=--force-confold)
+  apt-get "${options[@]}" install "$@" || {
+    # It refuses to work where a run was killed before this.
+    dpkg --force-confold --configure --pending
+    apt-get -qq -o DPkg::Lock::Timeout=300 update && apt-get "${options[@]}" install "$@"
+  }
+}
+
+reload_managers() {
+  systemctl daemon-reload
+  # polkit can't start before D-Bus has read who its account is.
+  ! systemctl is-active --quiet dbus.service || systemctl reload dbus.service
+}
+
 install_packages() {
   # Debian starts what it installs. Here a service starts when it has its configuration. The steps of a host run at the same time, and the
   # first to end would remove the file for all.
@@ -50,18 +66,13 @@ install_packages() {
   local policy=/usr/sbin/policy-rc.d ours="# openstack-ha, while it installs packages" new=no status=0
   # A run that was killed leaves it.
   if [[ ! -e $policy ]] || grep -qxF "$ours" "$policy"; then
-    # polkit can't start before D-Bus has read who its account is.
-    printf '#!/bin/sh\n%s\ncase $* in *"dbus reload"*) ;; *) exit 101 ;; esac\n' "$ours" >"$policy"
+    printf '#!/bin/sh\n%s\nexit 101\n' "$ours" >"$policy"
     chmod 755 "$policy"
     new=yes
   fi
-  local options=(-qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0
-    -o Dpkg::Options::=--force-confold)
-  apt-get "${options[@]}" install "$@" || {
-    # It refuses to work where a run was killed before this.
-    dpkg --force-confold --configure --pending
-    apt-get -qq -o DPkg::Lock::Timeout=300 update && apt-get "${options[@]}" install "$@"
-  } || status=$?
+  # Otherwise the packages' scripts reload systemd three times for each unit.
+  SYSTEMD_OFFLINE=1 apt_install "$@" || status=$?
+  baking || reload_managers
   [[ $new == no ]] || rm -f "$policy"
   exec {lock}>&-
   ((status == 0)) ||

@@ -27,6 +27,7 @@ import json
 import os
 import pwd
 import re
+import select
 import shutil
 import signal
 import stat
@@ -482,18 +483,15 @@ class Step:
                 cwd="/",
                 start_new_session=True,
             )
-        timed_out = False
-        try:
-            process.wait(timeout=self.timeout)
-        except subprocess.TimeoutExpired:
-            timed_out = True
+        timed_out = not ends_within(process, self.timeout)
+        if timed_out:
             os.killpg(process.pid, signal.SIGTERM)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(timeout=10)
             # Nothing of it may run beside the step that repeats this one.
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+        process.wait()
         with open(output_path, encoding="utf-8", errors="replace") as output_file:
             output = output_file.read()
         if output.strip():
@@ -578,6 +576,15 @@ class Step:
                         "Fix: wait for it to end, then run `./cloud up` again"
                     ) from None
                 time.sleep(0.2)
+
+
+def ends_within(process: subprocess.Popen, seconds: float) -> bool:
+    """Popen.wait would wake up 20 times a second, in each of a host's steps."""
+    handle = os.pidfd_open(process.pid)
+    try:
+        return bool(select.select([handle], [], [], seconds)[0])
+    finally:
+        os.close(handle)
 
 
 def detach():

@@ -34,12 +34,12 @@ units_up() {
   checking || for unit in "${stopped[@]}"; do note_start "$unit" "$(fingerprint "$@")" "$@"; done
 }
 
-# units_disabled UNIT...: Pacemaker or a later step starts them.
+# units_disabled UNIT...: Pacemaker or a later step starts them. Only the next boot reads the links, so systemd needs no reload.
 units_disabled() {
   local unit
   for unit in "$@"; do
     if systemctl is-enabled --quiet "$unit" 2>/dev/null; then
-      change "disabled $unit" systemctl disable --quiet "$unit"
+      change "disabled $unit" env SYSTEMD_OFFLINE=1 systemctl disable --quiet "$unit"
     fi
   done
 }

@@ -2,7 +2,15 @@ import { type Cloud, hostsWith } from "../../config";
 import { type Check, scriptFile, type StepContent } from "../../core/document";
 import { fencingSeconds } from "../../hosts/fencing";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines, programUnit, secret, unitPath, URGENT } from "../../core/render";
+import {
+  dropInPath,
+  lines,
+  programUnit,
+  slowerPolling,
+  secret,
+  unitPath,
+  URGENT,
+} from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
 import { url } from "../../core/url";
 import { hasOneController } from "../../config/availability";
@@ -275,6 +283,7 @@ function watchUnit(cloud: Cloud, host: Pick<Host, "name" | "nics">): string {
     "Give up the public VIP without the external network",
     [WATCH, EXTERNAL, host.nics.external, cloud.corosync.token, ...addresses.flat()].join(" "),
     URGENT,
+    ...slowerPolling(cloud),
   );
 }
 
@@ -341,7 +350,7 @@ ${primitive(
     wsrep_cluster_address: url("gcomm", address),
   },
   [
-    { name: "monitor", interval: "30s", timeout: limit(cloud, 30), role: "Promoted" },
+    { name: "monitor", interval: limit(cloud, 30), timeout: limit(cloud, 30), role: "Promoted" },
     // The unpromoted monitor is what elects the node to start from: often, so that it takes no longer than needed.
     { name: "monitor", interval: "3s", timeout: limit(cloud, 120), role: "Unpromoted" },
     // The agent copies the database within it.

@@ -5,6 +5,7 @@
 set -u
 attribute=$1 interface=$2 milliseconds=$3 told=nothing
 shift 3
+tenths=$((5 * ${TIME_FACTOR:-1}))
 
 tell() {
   if timeout 10 attrd_updater --name "$attribute" "$@" 2>/dev/null; then
@@ -30,5 +31,5 @@ while :; do
   elif [[ $told != ok ]]; then
     tell --delete
   fi
-  sleep 0.5
+  sleep "$((tenths / 10)).$((tenths % 10))"
 done

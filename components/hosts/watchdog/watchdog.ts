@@ -1,6 +1,6 @@
 import { sortedJson, scriptFile } from "../../core/document";
 import { REQUEST_SECONDS, timeoutsOf } from "../../config/timeouts";
-import { programUnit } from "../../core/render";
+import { programUnit, slowerPolling } from "../../core/render";
 import { type Service, type Target, type Watched } from "../../core/service";
 import { hostsRunning, runsOn } from "../../core/runs-on";
 import { hostUrl } from "../../core/url";
@@ -55,6 +55,7 @@ export const watchdog: Service = {
               `${PROGRAM} ${DAEMONS}`,
               "Type=notify",
               `WatchdogSec=${60 * target.cloud.timeFactor}`,
+              ...slowerPolling(target.cloud),
             ),
           },
         },

@@ -9,6 +9,7 @@ kept open, and an answer is used again for REUSE seconds. It logs in over the so
 HAProxy gets 200 only from the elected writer, and 409 from the other healthy nodes.
 """
 
+import os
 import socketserver
 import sys
 import threading
@@ -17,7 +18,8 @@ import time
 import pymysql
 from galera_writer import PROXY, Election
 
-REUSE = 0.2
+# A failover waits for it, so it stays below the time that Galera needs to notice one.
+REUSE = min(2.0, 0.2 * int(os.environ.get("TIME_FACTOR", "1")))
 # Seconds after which a server that does not answer counts as down. HAProxy then cuts all sessions, so a busy disk must not look like
 # that.
 TIMEOUT = float(sys.argv[3])

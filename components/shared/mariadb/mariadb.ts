@@ -2,7 +2,7 @@ import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { type IniSections, programUnit, unitPath, URGENT } from "../../core/render";
+import { type IniSections, programUnit, slowerPolling, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { hostUrl, url } from "../../core/url";
 
@@ -213,5 +213,6 @@ function checkUnit(cloud: Cloud, host: Pick<Host, "addresses">): string {
     "User=mysql",
     // If the host dies during a check, HAProxy waits for the answer. So checks have to be short.
     URGENT,
+    ...slowerPolling(cloud),
   );
 }
