@@ -85,6 +85,8 @@ export class Guards {
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
     await this.checkQuorum(outputs);
     await this.repair(outputs);
+    // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
+    if (known.length === 0 && this.runs("health")) writeCredentials(cloud, outputs);
     status(`${PHASE}deploy`);
   }
 
