@@ -60,7 +60,7 @@ const isolate = (host: string): Promise<string> =>
     }\n`,
   );
 
-stage("up makes three healthy controllers of a plain Debian", async (t) => {
+stage("up makes three healthy controllers", async (t) => {
   t.regex(await deploy(), PASSED);
 });
 

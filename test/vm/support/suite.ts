@@ -19,6 +19,8 @@ if (SUITE_FOLDER === undefined)
 
 export const inFolder = (name: string): string => path.join(SUITE_FOLDER, name);
 
+const PREINSTALLED = inFolder("preinstalled.qcow2");
+
 /** The result of work that is done once, however often the suite starts. */
 export async function once<T>(name: string, work: () => Promise<T>): Promise<T> {
   const file = inFolder(`done/${name.replace(/\W+/g, "-")}.json`);
@@ -96,6 +98,7 @@ export async function deploy(): Promise<string> {
       ),
       hypervisors: [{ name: "local", uri, kvm: false, fence: { hostKey: read("host_key.pub") } }],
       pool: inFolder("pool"),
+      ...(fs.existsSync(PREINSTALLED) ? { image: PREINSTALLED } : {}),
     }))
       file.setIn(["config", "openstack-ha:libvirt", option], value);
     fs.writeFileSync(path.join(ROOT, `Pulumi.${STACK}.yaml`), String(file));
