@@ -9,7 +9,7 @@ import { initialState, machineState, type Residue } from "../cloud/support/machi
 import { Scratch, committed } from "../cloud/support/scratch";
 import { openLab, run } from "../support/lab";
 
-// A lab with separate storage hosts loses disks and hosts, and keeps a volume. The tests run in order.
+// A lab with three storage hosts loses disks and hosts, and keeps a volume. The tests run in order.
 
 const STACK = "storagetest";
 const OSDS = "ceph osd dump -f json | jq -c '[.osds[] | [.osd, .uuid]]'";
@@ -22,7 +22,7 @@ let written: string;
 const on = async (host: string, command: string): Promise<string> =>
   (await run("ssh", ["-F", sshConfig(STACK), host, `set -eo pipefail; ${command}`], 600)).trim();
 const checksum = (): Promise<string> =>
-  on("sto3", `rbd export --no-progress volumes/${volume} - | cksum`);
+  on("one", `rbd export --no-progress volumes/${volume} - | cksum`);
 const admin = (): Promise<OpenStack> => OpenStack.admin(openLab(STACK).outputs);
 const powerOff = (host: string): Promise<string> =>
   run("scripts/lab/lab", ["power", STACK, "off", host], 120);
@@ -49,20 +49,26 @@ function editHosts(changes: Readonly<Record<string, object | null>>): void {
 
 test.before("a lab gets a volume", async () => {
   machine = initialState(STACK);
-  scratch = new Scratch(STACK, committed("10.92.", "segregated", "10.83."));
+  scratch = new Scratch(STACK, committed("10.92.", "laptop", "10.78."));
+  editHosts({
+    one: { failureDomain: "rack3" },
+    cmp2: { roles: ["compute"], id: 22, failureDomain: "rack2" },
+    sto1: { roles: ["storage"], id: 41, failureDomain: "rack1" },
+    sto2: { roles: ["storage"], id: 42, failureDomain: "rack2" },
+  });
   await up();
   volume = `volume-${await new Guests(await admin(), "kept", os.tmpdir()).volume("volume")}`;
   const fill = `import os, rados, rbd
 with rados.Rados(conffile="") as ceph, ceph.open_ioctx("volumes") as pool, rbd.Image(pool, "${volume}") as image:
     for n in range(64): image.write(os.urandom(1 << 20), n << 24)`;
-  await on("sto3", `python3 -c '${fill}'`);
+  await on("one", `python3 -c '${fill}'`);
   written = await checksum();
 });
 
 test.after.always(() => (scratch as Scratch | undefined)?.dispose());
 
 test.serial("two of three storage hosts lose their system disks", async (t) => {
-  const osds = await on("sto3", OSDS);
+  const osds = await on("one", OSDS);
   await on("sto1", "test -b /var/lib/ceph/osd/ceph-*/block; touch /root/old");
   editHosts({ sto1: { rebuild: 2 }, sto2: { rebuild: 2 } });
   await t.throwsAsync(up());
@@ -91,8 +97,8 @@ test.serial("replace-disk gives Ceph a new disk, and racks are switched on", asy
   await cloud("host", "replace-disk", "sto2");
   t.regex(scratch.console, /sto1 moves to the rack rack1/);
   await up();
-  t.false((await on("sto3", OSDS)).includes(old));
-  t.regex(await on("sto3", "ceph osd pool get volumes crush_rule"), /racks/);
+  t.false((await on("one", OSDS)).includes(old));
+  t.regex(await on("one", "ceph osd pool get volumes crush_rule"), /racks/);
   t.is(await checksum(), written);
 });
 
@@ -103,13 +109,13 @@ test.serial("a drained storage host and a dead compute host are removed", async 
   await powerOff("cmp2");
   editHosts({ sto1: null, cmp2: null });
   await up();
-  t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto1/);
+  t.notRegex(await on("one", "ceph osd tree; ceph mon dump"), /sto1/);
   const services = await (
     await admin()
   ).get<{ host: string }[]>("compute", "/os-services?binary=nova-compute", "services");
   t.deepEqual(
     services.map(({ host }) => host),
-    ["cmp1"],
+    ["one"],
   );
   t.is(await checksum(), written);
 });
@@ -131,7 +137,7 @@ test.serial("a new storage host takes the place of a dead one", async (t) => {
   );
   editHosts({ sto4: null, sto5: { roles: ["storage"], id: 45, failureDomain: "rack1" } });
   await up();
-  t.notRegex(await on("sto3", "ceph osd tree; ceph mon dump"), /sto4/);
+  t.notRegex(await on("one", "ceph osd tree; ceph mon dump"), /sto4/);
   t.is(await checksum(), written);
 });
 
