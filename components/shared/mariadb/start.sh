@@ -26,7 +26,8 @@ all_synced() {
 restart_galera() {
   wait_for 120 "all Galera nodes synced before this one restarts" all_synced
   # Pacemaker bans Galera from this host meanwhile. Should the host die now, the ban ends by itself.
-  crm_resource --restart --resource galera-clone --node "$STEP_HOST" --timeout 240s --lifetime PT10M >/dev/null ||
+  crm_resource --restart --resource galera-clone --node "$STEP_HOST" --timeout "$((240 * TIME_FACTOR))s" \
+    --lifetime "PT$((10 * TIME_FACTOR))M" >/dev/null ||
     fail "expected Pacemaker to restart Galera on $STEP_HOST, got an error. Fix: see \`pcs status\` there"
 }
 
