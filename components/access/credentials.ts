@@ -138,6 +138,8 @@ export function sshConfig(cloud: Cloud, folder: string): string {
   UserKnownHostsFile "${folder}/known_hosts"
   StrictHostKeyChecking yes
   ConnectTimeout ${stretched(5)}
+  ServerAliveInterval 15
+  ServerAliveCountMax ${stretched(8)}
 `,
   ].join("\n");
 }
