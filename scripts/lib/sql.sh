@@ -3,7 +3,7 @@
 
 # sql STATEMENTS [OPTION...]: on this host's Galera node, as its root account (over the socket, no password).
 sql() {
-  mariadb --batch --skip-column-names --skip-print-query-on-error --connect-timeout=5 "${@:2}" <<<"$1"
+  mariadb --batch --skip-column-names --skip-print-query-on-error --connect-timeout=$((5 * TIME_FACTOR)) "${@:2}" <<<"$1"
 }
 
 # retry_transient_sql COMMAND...: one that writes to the database and may run twice. Galera rolls back (1213) what collides with a
