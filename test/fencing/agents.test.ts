@@ -270,6 +270,23 @@ test("virsh: a missing domain is off only on a hypervisor that ran it", async (t
   t.regex((await ctl1.health()).stdout, /reports power off, but the host runs/);
 });
 
+test("Pacemaker gets an agent's metadata without starting Python", async (t) => {
+  for (const plan of [virtual, metal]) {
+    const { image } = await Controller.of(t, plan);
+    const document = documentsOn(plan, "ctl1").find(
+      ({ step }) => step.service === "pacemaker" && step.stage === "start",
+    )!;
+    // Up to the start of the cluster.
+    const script = document.script!.split("\nfinish_restart\n")[0];
+    for (const expected of [/^changed: metadata of fence_/, /^unchanged/])
+      t.regex(image.must(RUNNER, JSON.stringify({ ...document, script })), expected);
+    t.regex(
+      image.must("set -- /usr/sbin/fence_*_async; PYTHONHOME=/nowhere $1", "action=metadata\n"),
+      /<resource-agent/,
+    );
+  }
+});
+
 test("a host that can't be switched on is fenced while the agent still tries", async (t) => {
   const ctl1 = await guest(t);
   program(ctl1, "virsh", "echo shut off");

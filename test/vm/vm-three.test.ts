@@ -27,13 +27,13 @@ async function failover(t: ExecutionContext, fail: (host: string) => unknown): P
   } finally {
     await writer.stop();
   }
-  await eventually(
-    `${victim} booted again`,
-    60,
-    async () => !before.includes(await bootId(victim)) || undefined,
-  );
+  const booted = await eventually(`${victim} booted again`, 60, async () => {
+    const id = await bootId(victim);
+    return before.includes(id) ? undefined : id;
+  });
   t.regex(await healthy(), PASSED);
   const after = await bootIds();
+  t.true(after.includes(booted), "it was fenced once");
   t.deepEqual(
     HOSTS.filter((_, i) => before[i] !== after[i]),
     [victim],

@@ -23,6 +23,19 @@ write_first_options() {
   mv "$cib.new" "$cib"
 }
 
+# save_metadata FILE: for fence_async.
+save_metadata() {
+  install -D -m 644 "$STEP_DIR/metadata" "$1.new"
+  mv "$1.new" "$1"
+}
+
+for wrapper in /usr/sbin/fence_*_async; do
+  [[ -e $wrapper ]] || continue
+  agent=$(basename "$wrapper" _async) saved=/var/cache/openstack-ha/$agent.xml
+  "/usr/sbin/$agent" <<<action=metadata >"$STEP_DIR/metadata" || fail "expected $agent to describe itself, got an error. Fix: see the log"
+  cmp -s "$STEP_DIR/metadata" "$saved" || change "metadata of $agent" save_metadata "$saved"
+done
+
 finish_restart
 if sbd_chosen; then sbd_on; fi
 
