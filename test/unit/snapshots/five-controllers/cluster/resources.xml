@@ -187,7 +187,7 @@
         <nvpair id="galera-parameters-wsrep_cluster_address" name="wsrep_cluster_address" value="gcomm://172.20.0.11,172.20.0.12,172.20.0.13,172.20.0.14,172.20.1.5"/>
       </instance_attributes>
       <operations>
-        <op id="galera-monitor-promoted" name="monitor" interval="30s" timeout="60s" role="Promoted"/>
+        <op id="galera-monitor-promoted" name="monitor" interval="60s" timeout="60s" role="Promoted"/>
         <op id="galera-monitor-unpromoted" name="monitor" interval="3s" timeout="240s" role="Unpromoted"/>
         <op id="galera-promote-0s" name="promote" interval="0s" timeout="1800s"/>
         <op id="galera-demote-0s" name="demote" interval="0s" timeout="240s"/>
