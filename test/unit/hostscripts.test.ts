@@ -521,8 +521,15 @@ async function novaStep(r: Room, computes: readonly string[]): Promise<unknown> 
   });
 }
 
+serial("Nova forgets a host that has only just been switched off", async (t) => {
+  const r = nova(t, []);
+  r.program("fping", `sed -i 's/"up"/"down"/' ${r.at("host/service")}; false`);
+  t.regex(said(await r.apply(await novaStep(r, ["cmp1"]))), /^changed: forgot compute host cmp2/);
+});
+
 serial("Nova forgets a drained host that is not in the plan any more, once", async (t) => {
   const r = nova(t, []);
+  r.program("fping", "true");
   t.regex(said(await r.apply(await novaStep(r, ["cmp1", "cmp2"]))), /^unchanged/);
   t.regex(
     said(await r.apply(await novaStep(r, ["cmp1"]))),

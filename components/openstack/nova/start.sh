@@ -30,15 +30,21 @@ servers_on() {
     state: ."OS-EXT-STS:vm_state", task: (."OS-EXT-STS:task_state" // ""), power: ."OS-EXT-STS:power_state"}'
 }
 
+address_of() {
+  api "$compute/os-hypervisors/detail?hypervisor_hostname_pattern=$1" |
+    jq -er --arg host "$1" '.hypervisors[] | select(.service.host == $host).host_ip' ||
+    fail "expected Nova to know the address of $1, got none. Fix: run \`./cloud up\` again"
+}
+
+is_down() { api "$compute/os-services?binary=nova-compute&host=$1" | jq -r '.services[0].state' | awk '{ print } END { exit $0 != "down" }'; }
+
 # need_off HOST COUNT: no BMC can prove it, so the operator has to say it. The mark of instance HA doesn't count: it switches hosts on again.
 need_off() {
   local address
   api "$compute/os-services?binary=nova-compute&host=$1" |
     jq -e '.services[0] | .forced_down and (.disabled_reason // "" | contains("openstack-ha") | not)' >/dev/null ||
     fail "expected $1 to be drained before it leaves the list of hosts, got $2 servers on it. Fix: if it is dead, cut its power, run \`openstack compute service set --disable --down $1 nova-compute\`, then \`./cloud up\` again. Otherwise put it back with state: drained"
-  address=$(api "$compute/os-hypervisors/detail?hypervisor_hostname_pattern=$1" |
-    jq -er --arg host "$1" '.hypervisors[] | select(.service.host == $host).host_ip') ||
-    fail "expected Nova to know the address of $1, got none. Fix: run \`./cloud up\` again"
+  address=$(address_of "$1")
   ! fping -q "$address" || fail "expected $1 to be off, got an answer from $address. Fix: cut its power, then run \`./cloud up\` again"
 }
 
@@ -118,12 +124,16 @@ evacuate() {
 
 # forget NAME ID STATUS STATE: in Nova, Placement, OVN and Neutron. Not while anything depends on it.
 forget() {
-  local left provider agents agent drain="put it back with state: drained, run \`./cloud up\`, then remove it"
+  local address left provider agents agent drain="put it back with state: drained, run \`./cloud up\`, then remove it"
   left=$(api "$compute/servers/detail?all_tenants=1&host=$1" | jq '.servers | length') ||
     fail "expected Nova to list the servers left on $1, got no answer from its API. Fix: run \`./cloud up\` again"
   ((left == 0)) || change "evacuated $left servers of $1" evacuate "$1" "$left" </dev/null
-  [[ $3 == disabled || $4 == down ]] ||
-    fail "expected $1 to be drained before it leaves the list of hosts, got it in service. Fix: $drain"
+  if [[ $3 != disabled && $4 != down ]]; then
+    address=$(address_of "$1")
+    ! fping -q "$address" || fail "expected $1 to be drained before it leaves the list of hosts, got it in service. Fix: $drain"
+    # Nova needs a minute to notice that a host is off.
+    wait_for 120 "Nova to report $1 as down" is_down "$1"
+  fi
   # A migration that never ended leaves allocations in Placement. They would keep its record of the host, and the name from a new host.
   provider=$(api "$compute/os-hypervisors/detail?hypervisor_hostname_pattern=$1" | jq -r --arg host "$1" '[.hypervisors[] | select(.service.host == $host) | .id][0] // empty') ||
     provider=
