@@ -1018,7 +1018,7 @@ serial("a package that was removed comes back, and its unit stays enabled", asyn
   r.write("units/demo.service.enabled", "");
   t.deepEqual(differences(await r.check(document)), ["installed 1 packages (demo...)"]);
   t.deepEqual(said(await r.apply(document)), fine("changed: installed 1 packages (demo...)"));
-  t.deepEqual(calls(r), []);
+  t.deepEqual(calls(r), ["daemon-reload"]);
 });
 
 // ---- Databases and their accounts -------------------------------------------------------------------------------
