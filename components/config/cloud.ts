@@ -64,6 +64,10 @@ export interface HostConfig {
   readonly roles: readonly Role[];
   /** What the host shares its fate with; the host's own name where none was given. */
   readonly failureDomain: string;
+  /** Undefined in Nova's default zone. */
+  readonly availabilityZone?: string;
+  /** Names of its compute groups. */
+  readonly groups?: readonly string[];
   /** A drained host runs no instances and gets none. An absent one is left out until it is back. */
   readonly state: Settings["hosts"][number]["state"];
   /** Starts at 1; raised by one for each reinstallation. */

@@ -25,6 +25,7 @@ import { isMap, valueAt } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
 import { withFewerCopies } from "./availability";
+import { DEFAULT_ZONE } from "./groups";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -241,6 +242,10 @@ function hostConfig(
     id: host.id,
     roles: roles.filter((role) => host.roles.includes(role)),
     failureDomain: host.failureDomain ?? name,
+    ...((host.availabilityZone ?? DEFAULT_ZONE) === DEFAULT_ZONE
+      ? {}
+      : { availabilityZone: host.availabilityZone! }),
+    ...(host.groups ? { groups: host.groups } : {}),
     state: host.state,
     rebuild: host.rebuild,
     replacedDisks: host.replacedDisks,

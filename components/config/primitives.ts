@@ -62,3 +62,18 @@ export const haproxyDuration = text(
   (value) =>
     value.replace(/^(\d+)\s*(ms|s|m|h)(?:ec|econds?|in|inutes?|ours?)?$/i, "$1$2").toLowerCase(),
 ).meta({ examples: ["3s"] });
+
+/** A trait of Placement is named after it, and those have only capitals, digits and underscores. */
+export const groupName = text(
+  /^(?!zone-)[a-z0-9]+(?:-[a-z0-9]+)*$/,
+  "is not a valid group name",
+  "use letters, digits and inner hyphens, and don't begin with zone-",
+  (name) => name.toLowerCase().replaceAll("_", "-"),
+).max(63);
+
+/** As Nova takes them for aggregates and flavors. */
+export const properties = z
+  .record(z.string(), z.union([z.string().max(255), z.number(), z.boolean()]))
+  .refine((all) => Object.keys(all).every((key) => /^[\w:. -]{1,255}$/.test(key)), {
+    error: "Nova refuses the name of one of these; use letters, digits and - _ : . only",
+  });

@@ -2,7 +2,17 @@ import { z } from "zod";
 import { inTheLab } from "./lab-defaults";
 import { optionalServices, SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
 import { FORMER_OPTIONS } from "./former";
-import { address, addressOrName, dnsName, flag, integer, label, text } from "./primitives";
+import {
+  address,
+  addressOrName,
+  dnsName,
+  flag,
+  groupName,
+  integer,
+  label,
+  properties,
+  text,
+} from "./primitives";
 import { withPrefix } from "./network";
 import { valueAt } from "./tree";
 import { shortName } from "./hosts";
@@ -195,6 +205,14 @@ const host = z.strictObject({
     .describe(
       "Hosts that can fail together have the same one: a rack, a room, a power feed. Default: the host alone.",
     )
+    .optional(),
+  availabilityZone: label("availability zone")
+    .max(63)
+    .describe("Of a compute host. Users can choose a zone for a server. Default nova.")
+    .optional(),
+  groups: z
+    .array(groupName)
+    .describe("Of a compute host: names from `computeGroups`. Default none.")
     .optional(),
   state: z
     .enum(["active", "drained", "absent"])
@@ -480,6 +498,10 @@ const flavor = z.strictObject({
   vcpus: integer(1, 256).describe("Virtual processors."),
   ramMiB: integer(32, 16777216).describe("MiB of memory."),
   diskGiB: integer(0, 65536).describe("GiB of the root disk."),
+  group: groupName.describe("Its servers run only on hosts of this compute group.").optional(),
+  extraSpecs: properties
+    .meta({ description: "Nova's extra specs.", examples: [{ "hw:cpu_policy": "dedicated" }] })
+    .optional(),
 });
 
 const configValue = z.union([z.string(), z.number(), z.boolean()]);

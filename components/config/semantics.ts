@@ -13,6 +13,7 @@ import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
 import { checkSharedHosts, mustSurviveLoss } from "./availability";
+import { checkGroups } from "./groups";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -35,6 +36,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkStore(candidate, report);
   checkPlacement(candidate, report);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
+  checkGroups(candidate, report, warn);
   checkConnections(candidate, report, warn);
   checkHeartbeats(candidate, warn);
   checkPasswordHashes(candidate, report);

@@ -3,7 +3,8 @@ import type { Cloud } from "../config";
 
 /** Rendering of configuration files: pure, sorted where the format does not care, and so equal for equal input. */
 
-type IniValue = string | number | boolean;
+/** A list repeats its option. */
+type IniValue = string | number | boolean | readonly string[];
 export type IniSections = Readonly<Record<string, Readonly<Record<string, IniValue>>>>;
 
 export const MANAGED =
@@ -16,7 +17,9 @@ export function ini(sections: IniSections): string {
       `[${name}]`,
       ...Object.entries(options)
         .sort(([a], [b]) => (a < b ? -1 : 1))
-        .map(([key, value]) => `${key} = ${String(value)}`.trimEnd()),
+        .flatMap(([key, value]) =>
+          [value].flat().map((each) => `${key} = ${String(each)}`.trimEnd()),
+        ),
     ].join("\n"),
   );
   return `${[MANAGED, ...blocks].join("\n\n")}\n`;

@@ -6,6 +6,7 @@ import { onHost, isLost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
 import { isOnlyController } from "../config/availability";
+import { DEFAULT_ZONE } from "../config/groups";
 
 /** What a changed list of hosts means for quorum and data, from the configuration and the stack's state. */
 
@@ -106,6 +107,13 @@ export function hostLife(
         lines.push(
           `${host.name} gives up ${disk}: Ceph copies its data to other disks, then removes its OSD`,
         );
+  }
+  for (const { availabilityZone: zone, name } of hosts) {
+    const former = before.get(name);
+    if (former?.roles.includes("compute") && former.availabilityZone !== zone)
+      lines.push(
+        `${name} moves to the availability zone ${zone ?? DEFAULT_ZONE}: it has to be drained, or have no servers (VMs)`,
+      );
   }
   for (const { id, name } of hosts) {
     const former = before.get(name)?.id ?? id;

@@ -22,6 +22,7 @@ export interface MemberRecord {
   readonly state: Host["state"];
   /** Its rack in Ceph's CRUSH map. */
   readonly rack?: string;
+  readonly availabilityZone?: string;
   readonly disks?: readonly string[];
 }
 
@@ -55,12 +56,13 @@ export class Member extends pulumi.ComponentResource {
       },
     );
     const rack = rackOf(cloud, host);
-    const { disks, id, roles, rebuild, state } = host;
+    const { availabilityZone, disks, id, roles, rebuild, state } = host;
     this.registerOutputs({
       id,
       roles,
       rebuild,
       state,
+      ...(availabilityZone ? { availabilityZone } : {}),
       ...(rack ? { rack } : {}),
       ...(cloud.backend === "inventory" && disks.length > 0 ? { disks } : {}),
     } satisfies MemberRecord);

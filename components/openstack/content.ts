@@ -10,6 +10,7 @@ import { sortedJson } from "../core/document";
 import { SUITE } from "../hosts/created";
 import { BACKEND } from "./cinder/cinder";
 import { formerTestImages } from "./former-image";
+import { novaProperties } from "./nova/groups";
 import { PHYSICAL_NETWORK } from "./ovn-chassis/ovn-chassis";
 import { apiOptions } from "./registration";
 import { scriptCommand, scriptPath } from "../core/paths";
@@ -78,10 +79,17 @@ export class Content extends pulumi.ComponentResource {
 
   private flavors(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource[] {
     return cloud.content.flavors.map(
-      ({ name, vcpus, ramMiB, diskGiB }) =>
+      ({ name, vcpus, ramMiB, diskGiB, extraSpecs, group }) =>
         new openstack.compute.Flavor(
           `content-flavor-${name}`,
-          { name, vcpus, ram: ramMiB, disk: diskGiB, isPublic: true },
+          {
+            name,
+            vcpus,
+            ram: ramMiB,
+            disk: diskGiB,
+            isPublic: true,
+            ...((extraSpecs ?? group) ? { extraSpecs: novaProperties(extraSpecs, group) } : {}),
+          },
           { ...options, deleteBeforeReplace: true },
         ),
     );

@@ -586,6 +586,7 @@ const TLS: readonly [string, unknown] = ["tls", five.options.tls];
 const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
   "ceph.replicas": ["ceph.minReplicas", 1],
   "ceph.heartbeatSeconds": ["ceph.heartbeatGraceSeconds", 12],
+  "content.flavors": ["computeGroups", [{ name: "fast" }]],
   "tls-public": TLS,
   "tls.authority": TLS,
   "tls.certificate": TLS,

@@ -60,6 +60,18 @@ interface Processor {
   readonly flags: readonly string[];
 }
 
+export interface Hardware {
+  /** Such as `0-63`. */
+  readonly cpus: string;
+  /** CPU models that libvirt can use. Empty where it doesn't run yet. */
+  readonly models: readonly string[];
+  readonly pages: { readonly sizeMiB: number; readonly count: number };
+  /** Devices with the ids of its groups. */
+  readonly pci: readonly (Readonly<Record<"address" | "id" | "type" | "usedAs", string>> & {
+    readonly iommu: boolean;
+  })[];
+}
+
 export interface HostFacts {
   /** Seconds that its clock is ahead of this machine's, as near as a connection tells. */
   readonly clockAhead: number;
@@ -93,6 +105,8 @@ export interface HostFacts {
   readonly leftovers: readonly { readonly what: string; readonly path: string }[];
   readonly dmi: Readonly<Record<string, string>>;
   readonly pings: readonly Ping[];
+  /** Of a host in a compute group. */
+  readonly hardware?: Hardware;
   /** Where SBD is chosen. */
   readonly watchdog?: { readonly driver: string; readonly problem: string };
 }
@@ -183,6 +197,7 @@ export function parseFacts(text: string, arrived: number): HostFacts {
       rows("dmi").map((line) => [line.split(" ")[0]!, line.split(" ").slice(1).join(" ").trim()]),
     ),
     pings: rows("pings").map(ping),
+    ...(sections.has("pci") ? { hardware: hardware(rows) } : {}),
     ...(sections.has("watchdog")
       ? { watchdog: { driver: first("watchdog"), problem: first("watchdog-problem") } }
       : {}),
@@ -207,6 +222,19 @@ function processor(rows: readonly string[]): Processor {
     vendor: field("vendor_id|CPU implementer"),
     model: field("model name|CPU part"),
     flags: field("flags|Features").split(" "),
+  };
+}
+
+function hardware(rows: (section: string) => readonly string[]): Hardware {
+  const [sizeMiB = 0, count = 0] = rows("huge-pages").join().split(" ").map(Number);
+  return {
+    cpus: rows("online-cpus").join(),
+    models: rows("cpu-models"),
+    pages: { sizeMiB, count },
+    pci: rows("pci").map((line) => {
+      const [address = "", id = "", type = "", iommu, usedAs = ""] = line.split(" ");
+      return { address, id, type, iommu: iommu === "yes", usedAs };
+    }),
   };
 }
 

@@ -22,6 +22,7 @@ import {
   parseRefusal,
   type Unreached,
 } from "./facts";
+import { hardwareScript } from "./hardware";
 import { watchdogScript } from "./watchdog";
 import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { redfishUrl } from "../../core/url";
@@ -70,7 +71,7 @@ async function hostFacts(
   try {
     const done = await run(
       ssh,
-      `${wanted(cloud, host)}${scriptFile("base/precheck.sh")}${watchdogScript(cloud, host)}`,
+      `${wanted(cloud, host)}${scriptFile("base/precheck.sh")}${watchdogScript(cloud, host)}${hardwareScript(cloud, host)}`,
     );
     if (done.status !== 0) return parseRefusal(done.stderr, done.status);
     return parseFacts(done.stdout, done.firstOutput);

@@ -20,6 +20,7 @@ import {
   type Ping,
   type Unreached,
 } from "./facts";
+import { judgeHardware } from "./hardware";
 import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
 import { needsWatchdog } from "../../config/fencing";
@@ -111,6 +112,7 @@ export function judge(
     judgeListeners(cloud, each);
     judgeLeftovers(cloud, each);
     judgeSource(cloud, each);
+    judgeHardware(cloud, each.host, each.facts, each.at);
     judgeWatchdog(each.facts, each.at("watchdog", "fencing.method"));
   }
   judgeIdentity(known);

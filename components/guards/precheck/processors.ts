@@ -1,5 +1,6 @@
 import { type Cloud, hostsWith } from "../../config";
 import { libvirtOptions } from "../../openstack/nova-compute/disks";
+import { computeSections } from "../../openstack/nova/groups";
 import { type Facts, isReached } from "./facts";
 import type { Finding, KeyOf } from "./judge";
 
@@ -23,19 +24,19 @@ export function judgeProcessors(cloud: Cloud, facts: Facts, keyOf: KeyOf): Findi
   if (first && foreign)
     return warning(
       `servers can't migrate live between ${first.name} (${first.vendor}) and ${foreign.name} (${foreign.vendor})`,
-      "put the hosts of each vendor into a host aggregate, or stop servers before you drain their host",
+      "put the hosts of each vendor into a compute group, or stop servers before you drain their host",
     );
   // Hundreds of hosts have a few kinds of processors.
   const kinds = new Map(hosts.map((host) => [host.flags.join(), host]));
   for (const host of hosts) {
-    if (!OF_THE_HOST.includes(String(libvirtOptions(cloud, host).cpu_mode ?? "host-model")))
-      continue;
+    const options = { ...computeSections(cloud, host).libvirt, ...libvirtOptions(cloud, host) };
+    if (!OF_THE_HOST.includes(String(options.cpu_mode ?? "host-model"))) continue;
     for (const other of kinds.values()) {
       const lacking = host.flags.filter((flag) => !other.flags.includes(flag));
       if (lacking.length === 0) continue;
       return warning(
         `servers of ${host.name} (${host.model}) may not migrate live to ${other.name} (${other.model}), which lacks ${lacking.slice(0, 5).join(", ")}${lacking.length > 5 ? " and more" : ""}`,
-        "set config to {nova.conf: {libvirt: {cpu_mode: custom, cpu_models: MODEL}}}, with a model that all compute hosts support (docs/compute.md)",
+        "put them into a compute group with a cpuModel that all support (docs/groups.md)",
       );
     }
   }

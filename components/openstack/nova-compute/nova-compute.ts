@@ -2,10 +2,11 @@ import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { once } from "../../config/once";
 import { type Check, scriptFile, type StepContent, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections, lines, secret, uuidFor } from "../../core/render";
+import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
+import { computeSections } from "../nova/groups";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
 import { DISKS_IN_CEPH, disksOf, hostsAlike } from "./disks";
 import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
@@ -189,7 +190,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
   return {
     ...cephKeyring(host),
     [confPath(host)]: {
-      content: novaComputeConf(target),
+      content: merged([novaComputeConf(target), computeSections(cloud, host)]),
       mode: "0640",
       group: "nova",
       options: NOVA_OPTIONS,

@@ -1,6 +1,6 @@
 import { type Cloud, hostsWith } from "../../config";
 import type { Host } from "../../hosts/host";
-import { type IniSections, secret } from "../../core/render";
+import { type IniSections, merged, secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
@@ -19,14 +19,15 @@ import {
 } from "../oslo";
 import { ovnDatabase } from "../ovn/ovn";
 import { hostUrl, vipUrl } from "../../core/url";
+import { aggregatesStage } from "./aggregates";
+import { controllerSections } from "./groups";
 import { tempest } from "./tempest";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
 export const NOVA_OPTIONS = { namespaces: ["nova.conf"], unlisted: ["cinder", "service_user"] };
 
-/** Nova's API, metadata, conductor, scheduler and console proxy. */
-export const nova: Service = apiService({
+const service = apiService({
   name: "nova",
   why: "the APIs are stateless. Conductors and schedulers share their queues",
   whenItDies: "the other controllers take over. Users have to open consoles again",
@@ -103,7 +104,7 @@ export const nova: Service = apiService({
   options: NOVA_OPTIONS,
   conf: (cloud, host) => {
     const common = commonSections(cloud, host);
-    return {
+    const sections = {
       ...common,
       DEFAULT: { ...common.DEFAULT, metadata_workers: 1 },
       api_database: databaseSection(cloud, "nova", "nova_api"),
@@ -127,8 +128,15 @@ export const nova: Service = apiService({
         novncproxy_port: CONSOLE_PORT,
       },
     };
+    return merged([sections, controllerSections(cloud)]);
   },
 });
+
+/** Nova's API, metadata, conductor, scheduler and console proxy. */
+export const nova: Service = {
+  ...service,
+  stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
+};
 
 /** The sections that controllers and compute hosts share. */
 export function commonSections(

@@ -60,7 +60,14 @@ export const five: SnapshotCloud = {
           external: "198.51.100.55",
         },
       },
-      { name: "foxtrot", id: 21, roles: ["compute"], failureDomain: "room-c" },
+      {
+        name: "foxtrot",
+        id: 21,
+        roles: ["compute"],
+        failureDomain: "room-c",
+        availabilityZone: "North",
+        groups: ["fast", "gpu"],
+      },
       {
         name: "golf",
         id: 22,
@@ -137,6 +144,29 @@ export const five: SnapshotCloud = {
       reservedHostMemoryMiB: 1024,
       minApiProcesses: 4,
     },
+    computeGroups: [
+      {
+        name: "fast",
+        exclusive: true,
+        cpuModel: "EPYC-Milan",
+        dedicatedCpus: "8-31",
+        sharedCpus: "2-7",
+        hugePages: { sizeMiB: 2, count: 4096 },
+      },
+      {
+        name: "gpu",
+        properties: { cuda: true },
+        pciDevices: [
+          {
+            alias: "a100",
+            id: "10de:20b5",
+            type: "pf",
+            addresses: ["0000:3b:00.0", "0000:d8:00.0"],
+          },
+          { alias: "l4", id: "10de:27b8" },
+        ],
+      },
+    ],
     instanceHa: { silentSeconds: 45 },
     neutron: { datapath: "kernel", nameservers: ["10.9.3.5"], ovnElectionMs: 5000 },
     horizon: { processes: 2, threads: 3, sessionMinutes: 90 },
@@ -148,7 +178,16 @@ export const five: SnapshotCloud = {
     content: {
       enabled: false,
       testImage: false,
-      flavors: [{ name: "s1.large", vcpus: 4, ramMiB: 8192, diskGiB: 80 }],
+      flavors: [
+        {
+          name: "s1.large",
+          vcpus: 4,
+          ramMiB: 8192,
+          diskGiB: 80,
+          group: "fast",
+          extraSpecs: { "hw:cpu_policy": "dedicated" },
+        },
+      ],
       floatingPool: { start: "198.51.100.100", end: "198.51.100.199" },
       quotas: {
         instances: 11,

@@ -11,7 +11,9 @@ import { five } from "./clouds";
 
 /** Blocks whose options reach more than the files of services. */
 const OTHER_BLOCKS =
-  "backend config content hosts lab networks region secretVersions services tls vips".split(" ");
+  "backend computeGroups config content hosts lab networks region secretVersions services tls vips".split(
+    " ",
+  );
 
 /** What a change of each option of a service restarts, by the option's path. */
 export function effectsOfOptions(cloud: Cloud): ReadonlyMap<string, string> {
