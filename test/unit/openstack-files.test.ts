@@ -181,7 +181,9 @@ test("servers run in hardware or in software, and each console and each server's
     const kvm = file.cloud.nova.virtType === "kvm";
     t.is(kvm, file.cloud.stack === five.stack);
     t.is(option(file, "libvirt", "virt_type"), kvm ? "kvm" : "qemu");
-    t.is(option(file, "libvirt", "cpu_mode"), kvm ? "host-model" : "none");
+    // Its group has a CPU model.
+    const withKvm = file.host === "foxtrot" ? "custom" : "host-model";
+    t.is(option(file, "libvirt", "cpu_mode"), kvm ? withKvm : "none");
     t.is(option(file, "libvirt", "images_type"), "rbd");
     t.is(option(file, "libvirt", "live_migration_inbound_addr"), management);
     t.is(option(file, "vnc", "server_listen"), management);

@@ -35,7 +35,7 @@ const pciDevice = z.strictObject({
         (value) => value.toLowerCase().replace(/^(?=\w\w:\w\w\.)/, "0000:"),
       ),
     )
-    .describe("Only the devices at these addresses. Default: all with this id.")
+    .describe("Only the devices at these addresses. Without any, all with this id.")
     .default([]),
 });
 
