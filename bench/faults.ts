@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { NICS, PROVIDER_NIC } from "../components/hosts/created";
+import { NICS } from "../components/hosts/created";
 import { type HostConfig, hostsWith, type NetworkName } from "../components/config";
 import { table as markdownTable, withSections } from "../tools/architecture";
 import type { Guest, Guests } from "../components/access/guests";
@@ -278,8 +278,8 @@ async function faults(lab: Lab): Promise<Fault[]> {
       name: "a gateway's cable to the external network is pulled",
       heals: "the next gateway takes over",
       on: "gateway",
-      inject: cables([PROVIDER_NIC], "down"),
-      undo: cables([PROVIDER_NIC], "up"),
+      inject: cables(["prv0"], "down"),
+      undo: cables(["prv0"], "up"),
       isHardware: true,
     },
     {

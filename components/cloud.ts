@@ -14,6 +14,7 @@ import { adminLogin } from "./openstack/registration";
 import { Secrets } from "./secrets";
 import { hasCompute } from "./services";
 import { useTimeFactor } from "./core/time";
+import { floatingNetwork } from "./config/providers";
 
 /** The options of docs/options.md. Secrets stay in the stack file, where Pulumi encrypts them. */
 export type OpenStackCloudArgs = CloudOptions;
@@ -98,10 +99,15 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     return this.#provider;
   }
 
-  /** The network `external`, for a router's gateway. */
+  /** Of the network `external` and the provider networks, by name. */
+  get networkIds(): Readonly<Record<string, pulumi.Output<string>>> {
+    return this.#deployed.networkIds;
+  }
+
+  /** The first external network, for a router's gateway. */
   get externalNetworkId(): pulumi.Output<string> {
-    const { content } = this.#deployed;
-    if (content) return content.externalNetworkId;
+    const id = this.networkIds[floatingNetwork(this.configuration) ?? ""];
+    if (id) return id;
     throw new pulumi.RunError(
       "externalNetworkId: the cloud has no external network. Fix: add compute hosts, and leave content.enabled on",
     );
@@ -119,7 +125,11 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     await guards.beforeSteps(values);
     // The output of a step that failed or was left out is unknown, and then this doesn't run.
     pulumi
-      .all([...steps.map(({ stdout }) => stdout), ...(content?.ids ?? [])])
+      .all([
+        ...steps.map(({ stdout }) => stdout),
+        ...(content?.ids ?? []),
+        ...Object.values(this.networkIds),
+      ])
       .apply(() => guards.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
   }
 }

@@ -77,14 +77,19 @@ export class Guests {
     const { api, key } = this;
     if (!fs.existsSync(key))
       execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
-    const external = await api.offered(
-      NETWORK,
-      "/v2.0/networks?name=external",
-      "networks",
-      "external",
-    );
+    const external =
+      (await api.offered(NETWORK, "/v2.0/networks?name=external", "networks", "external")) ??
+      (
+        await api.get<Thing[]>(
+          NETWORK,
+          "/v2.0/networks?router:external=true&sort_key=name&sort_dir=asc",
+          "networks",
+        )
+      ).find((each) => api.owns(each));
     if (!external)
-      throw new Error("expected the network external, got none. Fix: set content.enabled");
+      throw new Error(
+        "expected an external network, got none. Fix: set networks.external and content.enabled, or providerNetworks",
+      );
     this.external = external.id;
     // It may be an earlier one, of another machine.
     await api.remove(COMPUTE, `/os-keypairs/${this.name("key")}`);

@@ -1,7 +1,8 @@
 import type { Service } from "../core/service";
 import { servicesOf } from "../services";
-import { type Cloud, type HostConfig, networkNames } from "../config";
+import { type Cloud, type HostConfig } from "../config";
 import { plural } from "../core/text";
+import { ownNetworks } from "../config/layout";
 
 /** The cloud as a picture: the address that users reach, the hosts behind it by their roles, and what runs there. Pure. */
 
@@ -36,7 +37,7 @@ export function topologySvg(cloud: Cloud): string {
     parts.push(drawn);
     y += height + 16;
   }
-  const networks = networkNames.map((name) => `${name} ${cloud.networks[name].cidr}`);
+  const networks = ownNetworks(cloud).map((name) => `${name} ${cloud.networks[name].cidr}`);
   for (const line of wrapped(["Networks:", ...networks.join(", ").split(" ")], WIDTH)) {
     parts.push(text(MARGIN, y + 14, line));
     y += LINE;

@@ -1,5 +1,5 @@
 import type { NetworkName } from "./cloud";
-import { hasCompute, portsNeeded } from "./inventory";
+import { hasCompute, portsNeeded, layoutOf } from "./layout";
 import { HYPERVISOR_ID, HYPERVISOR_IS_ON } from "./libvirt";
 import {
   formatAddress,
@@ -25,7 +25,23 @@ export function checkNetworks({ settings: { networks } }: Candidate, report: Rep
   const cidrs = new Map<NetworkName, Cidr>();
   const vlans = new Map<number, NetworkName>();
   for (const name of networks ? networkNames : []) {
-    const { cidr: text, vlan } = networks![name];
+    const network = networks![name];
+    if (!network) continue;
+    const { cidr: text, vlan } = network;
+    const first = layoutOf(networks!)[name];
+    if (first !== name) {
+      const same = networks![first]!;
+      const option = (["mtu", "vlan"] as const).find(
+        (each) => (network[each] ?? same[each]) !== same[each],
+      );
+      if (option)
+        report(
+          `networks.${name}.${option}`,
+          `it has the cidr of the ${first} network, but another ${option}`,
+          `set the same ${option} for both, or give every network its own range`,
+        );
+      continue;
+    }
     const cidr = checkCidr(`networks.${name}.cidr`, text, cidrs, report);
     if (cidr) {
       cidrs.set(name, cidr);
@@ -113,6 +129,7 @@ export function checkAddresses(
   if (candidate.allHosts && duplicates.size === 0) {
     claimBmcs(candidate, book);
     checkFloatingPool(candidate, book);
+    checkProviderPools(candidate, book);
   }
 }
 
@@ -206,11 +223,11 @@ function claimHypervisors({ settings: { libvirt, backend } }: Candidate, book: A
 
 /** Where a host has a port, and so an address: a machine where its roles need one, or it names one of its own. */
 function hasPort(
-  { settings: { backend }, hosts }: Candidate,
+  { settings: { backend }, shape }: Candidate,
   { roles, nics }: PlacedHost,
 ): (network: NetworkName) => boolean {
   if (backend !== "inventory") return () => true;
-  const needed = portsNeeded(roles, hasCompute(hosts));
+  const needed = shape ? portsNeeded(shape, roles) : [];
   return (network) => nics?.[network] !== undefined || needed.includes(network);
 }
 
@@ -254,14 +271,17 @@ function claimHost(
   }
 }
 
+const GATEWAY = "the gateway";
+
 /** The machine that runs the lab may be the router, and so may a hypervisor. */
 function claimGateways({ settings: { networks } }: Candidate, book: AddressBook): void {
-  for (const network of networks ? networkNames : []) {
-    const text = networks![network].gateway;
-    const path = `networks.${network}.gateway`;
+  for (const name of networks ? networkNames : []) {
+    const text = networks![name]?.gateway;
+    const path = `networks.${name}.gateway`;
+    const network = layoutOf(networks!)[name];
     const address = text === undefined ? undefined : book.read(path, text, network);
-    const owner = address && book.claim(network, address, "the gateway");
-    if (owner && owner !== MACHINE && owner !== HYPERVISOR) {
+    const owner = address && book.claim(network, address, GATEWAY);
+    if (owner && ![GATEWAY, MACHINE, HYPERVISOR].includes(owner)) {
       book.report(
         path,
         `${text!} is already the address of ${owner}`,
@@ -271,11 +291,10 @@ function claimGateways({ settings: { networks } }: Candidate, book: AddressBook)
   }
 }
 
-const VIP_NETWORKS = { internal: "management", public: "external" } as const;
-
-function claimVips({ settings: { vips } }: Candidate, book: AddressBook): void {
+function claimVips({ settings: { networks, vips } }: Candidate, book: AddressBook): void {
   for (const vip of vips ? (["internal", "public"] as const) : []) {
-    const network = VIP_NETWORKS[vip];
+    const network =
+      vip === "public" && networks ? layoutOf(networks, vips!.public).api : "management";
     const path = `vips.${vip}`;
     const address = book.read(path, vips![vip], network);
     const owner = address && book.claim(network, address, `the ${vip} VIP`);
@@ -344,14 +363,27 @@ function claimBmcs({ settings: { lab, backend }, hosts }: Candidate, book: Addre
 }
 
 /** Neutron gives these addresses away: nobody else may have one. */
-function checkFloatingPool({ hosts, settings: { content } }: Candidate, book: AddressBook): void {
-  const cidr = book.cidrs.get("external");
+function checkFloatingPool(
+  { hosts, settings: { content, networks } }: Candidate,
+  book: AddressBook,
+): void {
+  if (!networks?.external) {
+    if (networks && content?.floatingPool)
+      book.report(
+        "content.floatingPool",
+        "it is for networks.external, which is not set",
+        "remove it. A provider network has the pools of its subnets",
+      );
+    return;
+  }
+  const { external } = layoutOf(networks);
+  const cidr = book.cidrs.get(external);
   if (!cidr || !content?.enabled || !hasCompute(hosts)) {
     return;
   }
   const pool = content.floatingPool ?? upperHalf(cidr);
-  const start = book.read("content.floatingPool.start", pool.start, "external");
-  const end = book.read("content.floatingPool.end", pool.end, "external");
+  const start = book.read("content.floatingPool.start", pool.start, external);
+  const end = book.read("content.floatingPool.end", pool.end, external);
   if (start === undefined || end === undefined) {
     return;
   }
@@ -363,12 +395,37 @@ function checkFloatingPool({ hosts, settings: { content } }: Candidate, book: Ad
     );
     return;
   }
-  const inside = book.ownersBetween("external", start, end);
+  const inside = book.ownersBetween(external, start, end);
   if (inside) {
     book.report(
       "content.floatingPool",
       `${pool.start} to ${pool.end} contains ${formatAddress(inside.address)}, the address of ${inside.owner}`,
       "choose a range without other addresses",
     );
+  }
+}
+
+/** The same for a provider network that the hosts are on. */
+function checkProviderPools(
+  { settings: { providerNetworks = [] } }: Candidate,
+  book: AddressBook,
+): void {
+  for (const [i, { subnets }] of providerNetworks.entries()) {
+    for (const [j, { cidr, pool }] of subnets.entries()) {
+      const whole = parseCidr(cidr);
+      const [start, end] = pool
+        ? [parseAddress(pool.start), parseAddress(pool.end)]
+        : [whole?.base, whole?.last];
+      if (start === undefined || end === undefined) continue;
+      const [inside] = networkNames.flatMap(
+        (network) => book.ownersBetween(network, start, end) ?? [],
+      );
+      if (inside)
+        book.report(
+          `providerNetworks[${i}].subnets[${j}].pool`,
+          `Neutron would give out ${formatAddress(inside.address)}, the address of ${inside.owner}`,
+          "set a range without other addresses",
+        );
+    }
   }
 }

@@ -1,5 +1,4 @@
 import type { Cloud, Role } from "./cloud";
-import type { Candidate, Report } from "./rules";
 import { isMap, valueAt } from "./tree";
 
 /** What is special about a cloud with `highAvailability: false` (docs/one-host.md). */
@@ -34,17 +33,4 @@ export function withFewerCopies(options: unknown): unknown {
   const replicas = ceph.replicas ?? storage.length;
   if (replicas !== 1 && replicas !== 2) return options;
   return { ...options, ceph: { replicas, minReplicas: 1, ...ceph } };
-}
-
-/** Pacemaker and instance HA would both fence a controller that runs servers. The only controller is never fenced. */
-export function checkSharedHosts(candidate: Candidate, report: Report): void {
-  if (hasOneController(candidate)) return;
-  for (const { index, roles } of candidate.hosts) {
-    if (!roles.includes("controller") || !roles.includes("compute")) continue;
-    report(
-      `hosts[${index}].roles`,
-      "a host can't be controller and compute host, unless it is the only controller",
-      "remove one of the roles",
-    );
-  }
 }

@@ -2,6 +2,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
 import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
+import type { Layout, PhysicalNetwork } from "./layout";
 
 /** What the rest of the program knows about a stack's configuration. */
 
@@ -73,12 +74,15 @@ export interface HostConfig {
   /** Starts at 1; raised by one for each reinstallation. */
   readonly rebuild: number;
   readonly replacedDisks: number;
+  /** By purpose. */
   readonly addresses: Readonly<Record<NetworkName, string>>;
   readonly ssh: SshAccess;
   /** Each controller has one, except a virtual machine. */
   readonly bmc?: Bmc;
   /** Those that are named; a backend that makes hosts names its own. */
   readonly ports: Readonly<Partial<Record<PortName, NicConfig>>>;
+  /** Its interface for each physical network that it has. */
+  readonly providerPorts: Readonly<Record<string, string>>;
   /** Whole disks for the store. None: a file, or what the backend makes. */
   readonly disks: readonly string[];
 }
@@ -103,7 +107,13 @@ export interface TlsOptions {
 /** Options that are as they were given, or have the schema's default. */
 type PlainOptions = Omit<
   Settings,
-  (typeof secretOptions)[number] | "networks" | "tls" | "hosts" | "inventory" | "libvirt"
+  | (typeof secretOptions)[number]
+  | "networks"
+  | "physicalNetworks"
+  | "tls"
+  | "hosts"
+  | "inventory"
+  | "libvirt"
 >;
 
 /** Everything that decides the plan: known before anything runs, without a secret, sorted, frozen. */
@@ -112,6 +122,9 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly stack: string;
   /** Deprecated options that the stack sets. */
   readonly former: Former;
+  readonly layout: Layout;
+  readonly physicalNetworks: readonly PhysicalNetwork[];
+  /** By purpose: several can be one network. */
   readonly networks: Readonly<Record<NetworkName, Network>>;
   /** Undefined: in clear. */
   readonly tls?: TlsOptions;

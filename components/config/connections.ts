@@ -1,5 +1,5 @@
 import { SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
-import { hasCompute } from "./inventory";
+import { hasCompute } from "./layout";
 import type { Candidate, Report } from "./rules";
 import type { Settings } from "./schema";
 

@@ -1,36 +1,14 @@
-import type { PortName, Role } from "./cloud";
+import type { PortName } from "./cloud";
 import { readAddress, type Candidate, type PlacedHost, type Report } from "./rules";
-import { networkNames, portNames, type Settings } from "./schema";
+import { networkNames, portNames } from "./schema";
 import { DNS_NAME } from "./primitives";
 import { hasOneController } from "./availability";
+import { EXTERNAL, ownNetworks, physicalNetworksOn, portsNeeded, type Shape } from "./layout";
 
 /** The rules for existing servers. */
 
 /** Host options that say what is there already. */
-const OF_MACHINES = ["ssh", "bmc", "nics", "disks"] as const;
-
-/** Ports that a host needs for a role; `storage` of a controller only where there is a store. */
-const NEEDED: Readonly<Record<Role, readonly PortName[]>> = {
-  controller: ["management", "storage", "external"],
-  compute: ["management", "tunnel", "storage"],
-  network: ["management", "tunnel", "provider"],
-  storage: ["management", "storage"],
-};
-
-/** The ports that a host of a cloud needs for its roles. */
-export function portsNeeded(roles: readonly Role[], whole: boolean): readonly PortName[] {
-  return portNames.filter((port) =>
-    roles.some(
-      (role) =>
-        NEEDED[role].includes(port) && (whole || role !== "controller" || port !== "storage"),
-    ),
-  );
-}
-
-/** Controllers alone are an identity service; with compute hosts it is a cloud. */
-export function hasCompute(hosts: readonly { readonly roles: readonly Role[] }[]): boolean {
-  return hosts.some(({ roles }) => roles.includes("compute"));
-}
+const OF_MACHINES = ["ssh", "bmc", "nics", "providerPorts", "disks"] as const;
 
 export function checkInventory(candidate: Candidate, report: Report, warn: Report): void {
   const { settings, hosts } = candidate;
@@ -41,13 +19,13 @@ export function checkInventory(candidate: Candidate, report: Report, warn: Repor
     refuseMachines(candidate, settings.backend, report);
     return;
   }
-  const whole = hasCompute(hosts);
+
   const told = new Set<string>();
-  for (const port of portNames) reportLacking(port, candidate, whole, report);
+  for (const port of portNames) reportLacking(port, candidate, report);
   const needsBmc = !hasOneController(candidate) && settings.fencing?.method === "power";
   for (const host of hosts) {
     checkReach(host, needsBmc, report);
-    checkPorts(host, settings.inventory, told, report);
+    checkPorts(host, candidate, told, report);
     checkDisks(host, report);
   }
   checkDomains(candidate, report);
@@ -140,13 +118,12 @@ function checkReach(
 /** A port that several hosts need and none has is one mistake, in the place that is for all. */
 function reportLacking(
   port: PortName,
-  { settings: { inventory }, hosts }: Candidate,
-  whole: boolean,
+  { settings: { inventory }, hosts, shape }: Candidate,
   report: Report,
 ): void {
-  if (!inventory || inventory.nics[port] !== undefined) return;
+  if (!inventory || !shape || inventory.nics[port] !== undefined) return;
   const lacking = hosts.filter(
-    ({ roles, nics }) => nics?.[port] === undefined && portsNeeded(roles, whole).includes(port),
+    ({ roles, nics }) => nics?.[port] === undefined && portsNeeded(shape, roles).includes(port),
   );
   const [first, ...others] = lacking;
   if (!first) return;
@@ -171,18 +148,20 @@ function reportLacking(
 }
 
 function checkPorts(
-  { index, roles, nics }: PlacedHost,
-  inventory: Settings["inventory"] | undefined,
+  host: PlacedHost,
+  { settings: { inventory }, shape }: Candidate,
   told: Set<string>,
   report: Report,
 ): void {
-  if (!inventory) {
+  if (!inventory || !shape) {
     return;
   }
+  const { index, nics } = host;
+  const networks = ownNetworks(shape);
   const nameOf = (port: PortName): string | undefined =>
     (nics?.[port] ?? inventory.nics[port])?.name;
-  networkNames.forEach((port, i) => {
-    const first = networkNames.slice(0, i).find((other) => nameOf(other) === nameOf(port));
+  networks.forEach((port, i) => {
+    const first = networks.slice(0, i).find((other) => nameOf(other) === nameOf(port));
     if (nameOf(port) !== undefined && first) {
       const own = nics?.[port] !== undefined || nics?.[first] !== undefined;
       const at = own ? `hosts[${index}].nics.${port}` : `inventory.nics.${port}`;
@@ -196,27 +175,43 @@ function checkPorts(
       );
     }
   });
-  checkProvider(index, roles, nameOf, report);
+  for (const purpose of networkNames.filter((each) => !networks.includes(each))) {
+    const at = `${nics?.[purpose] ? `hosts[${index}]` : "inventory"}.nics.${purpose}`;
+    if (told.has(at) || [undefined, nameOf(shape.layout[purpose])].includes(nameOf(purpose)))
+      continue;
+    told.add(at);
+    report(at, `there is no separate ${purpose} network`, `remove it, or set networks.${purpose}`);
+  }
+  checkProviderPorts(host, shape, nameOf("provider"), told, report);
 }
 
-/** Open vSwitch takes the port as it is: an address on it would no longer be reached. */
-function checkProvider(
-  index: number,
-  roles: readonly Role[],
-  nameOf: (port: PortName) => string | undefined,
+/** A port may have the host's address, if it is a Linux bridge. Only the precheck sees that. */
+function checkProviderPorts(
+  { index, providerPorts = {}, roles }: PlacedHost,
+  shape: Shape,
+  external: string | undefined,
+  told: Set<string>,
   report: Report,
 ): void {
-  const provider = nameOf("provider");
-  const shared = networkNames.find((network) => nameOf(network) === provider);
-  if (provider === undefined || shared === undefined || !roles.includes("network")) {
-    return;
+  const own = physicalNetworksOn(shape, roles);
+  for (const name of Object.keys(providerPorts)) {
+    if (name === EXTERNAL || !own.some((each) => each.name === name))
+      report(
+        `hosts[${index}].providerPorts.${name}`,
+        `this host needs no port for a physical network ${name} here`,
+        name === EXTERNAL ? "set nics.provider" : "remove it, or add it to physicalNetworks",
+      );
   }
-  // A host that is no controller has no need of an address there.
-  if (shared !== "external" || roles.includes("controller")) {
+  const ports = own.map((each) =>
+    each.name === EXTERNAL ? external : (providerPorts[each.name] ?? each.interface),
+  );
+  for (const [i, port] of ports.entries()) {
+    if (port === undefined || ports.indexOf(port) === i || told.has(port)) continue;
+    told.add(port);
     report(
-      `hosts[${index}].nics.provider`,
-      `${provider} is also the interface of the ${shared} network, and Open vSwitch needs a port without an address`,
-      "choose another port",
+      "physicalNetworks",
+      `${own[ports.indexOf(port)]!.name} and ${own[i]!.name} both have the interface ${port}`,
+      "use one physical network: it can carry many provider networks",
     );
   }
 }

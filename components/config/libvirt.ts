@@ -1,7 +1,8 @@
 import type { Cloud, NetworkName } from "./cloud";
 import { formatAddress } from "./network";
 import { checkNames, type Candidate, type Report } from "./rules";
-import { networkNames, type Settings } from "./schema";
+import { type Settings } from "./schema";
+import { EXTERNAL, ownNetworks, type Shape } from "./layout";
 
 /** What is special about hosts that are virtual machines: defaults, and the rules for them. */
 
@@ -9,7 +10,7 @@ type HypervisorSettings = Settings["libvirt"]["hypervisors"][number];
 
 /** A made network's first address is the hypervisor's own, on the networks that people use. */
 export const HYPERVISOR_ID = 1;
-export const HYPERVISOR_IS_ON: readonly NetworkName[] = ["management", "external"];
+export const HYPERVISOR_IS_ON: readonly NetworkName[] = ["management", "external", "api"];
 
 /** @param bases The first address of each network. */
 export function libvirtOptions(
@@ -40,18 +41,30 @@ export function checkLibvirt(candidate: Candidate, report: Report): void {
   const { libvirt } = settings;
   if (settings.backend !== "libvirt" || !libvirt) return;
   const { hypervisors } = libvirt;
-  checkHypervisors(hypervisors, report);
+  if (candidate.shape) checkHypervisors(hypervisors, candidate.shape, report);
   if (allHosts && hypervisors.length > 1) checkPlaces(candidate, hypervisors, report);
 }
 
-function checkHypervisors(hypervisors: readonly HypervisorSettings[], report: Report): void {
+function checkHypervisors(
+  hypervisors: readonly HypervisorSettings[],
+  shape: Shape,
+  report: Report,
+): void {
   checkNames("libvirt.hypervisors", hypervisors, "hypervisor", report);
   const domains = hypervisors.flatMap(({ name, failureDomains }, i) =>
     failureDomains.map((domain) => ({ domain, name, i })),
   );
-  hypervisors.forEach(({ uri, bridges, fence }, i) => {
+  hypervisors.forEach(({ uri, bridges, fence, providerBridges }, i) => {
     const path = `libvirt.hypervisors[${i}]`;
-    const missing = networkNames.filter((network) => bridges[network] === undefined);
+    for (const { name } of shape.physicalNetworks) {
+      if (name !== EXTERNAL && !providerBridges[name])
+        report(
+          `${path}.providerBridges.${name}`,
+          "is missing",
+          "set the hypervisor's bridge to this physical network",
+        );
+    }
+    const missing = ownNetworks(shape).filter((network) => bridges[network] === undefined);
     if (hypervisors.length > 1 && missing.length > 0) {
       report(
         `${path}.bridges`,

@@ -10,7 +10,6 @@ import {
   configSchema,
   hostSchema,
   isSecretOption,
-  networkNames,
   roles,
   type secretOptions,
   type HostSettings,
@@ -20,12 +19,20 @@ import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
 import type { Source } from "./source";
 import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
-import { hasCompute } from "./inventory";
 import { isMap, valueAt } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
 import { withFewerCopies } from "./availability";
 import { DEFAULT_ZONE } from "./groups";
+import {
+  byNetwork,
+  createdPort,
+  EXTERNAL,
+  hasCompute,
+  physicalNetworksOn,
+  type Shape,
+  shapeOf,
+} from "./layout";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -109,6 +116,7 @@ function soundParts(raw: unknown): Omit<Candidate, "former" | "texts"> {
     settings,
     hosts,
     marks,
+    shape: shapeOf(settings, hosts),
     allHosts: Array.isArray(given.hosts) && hosts.length === list.length,
   };
 }
@@ -140,7 +148,12 @@ function complete(
   texts: Readonly<Record<string, string>>,
   names: Names,
 ): Cloud {
-  const bases = byNetwork((name) => parseCidr(settings.networks[name].cidr)!.base);
+  const shape = shapeOf(settings, settings.hosts)!;
+  const { layout, physicalNetworks } = shape;
+  const networks = byNetwork((name) =>
+    network(settings.networks[name], settings.networks[layout[name]]!),
+  );
+  const bases = byNetwork((name) => parseCidr(networks[name].cidr)!.base);
   const { lab, inventory, tls } = settings;
   return {
     ...withoutSecrets(settings),
@@ -148,10 +161,12 @@ function complete(
     stack: names.stack,
     former,
     config: sortedKeys(withSuccessors(settings.config, former, hasCompute(settings.hosts))),
-    networks: byNetwork((name) => network(name, settings)),
+    layout,
+    physicalNetworks,
+    networks,
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
     hosts: settings.hosts
-      .map((host) => hostConfig(host, bases, settings))
+      .map((host) => hostConfig(host, bases, settings, shape))
       .sort((a, b) => a.id - b.id),
     lab: {
       ...lab,
@@ -175,8 +190,7 @@ function complete(
     },
     content: {
       ...settings.content,
-      floatingPool:
-        settings.content.floatingPool ?? upperHalf(parseCidr(settings.networks.external.cidr)!),
+      floatingPool: settings.content.floatingPool ?? upperHalf(parseCidr(networks.external.cidr)!),
     },
     secretVersions: sortedKeys(settings.secretVersions),
   };
@@ -214,8 +228,10 @@ function defaultReserve({ backend, libvirt }: Settings): number {
   return backend === "libvirt" ? Math.min(4096, quarter) : 4096;
 }
 
-function network(name: NetworkName, settings: Settings): Network {
-  const { cidr, mtu, vlan, gateway } = settings.networks[name];
+type NetworkSettings = Settings["networks"]["management"];
+
+function network(own: NetworkSettings | undefined, serving: NetworkSettings): Network {
+  const { cidr, mtu, vlan, gateway } = { ...serving, ...own };
   return {
     cidr,
     prefix: parseCidr(cidr)!.prefix,
@@ -229,13 +245,23 @@ function hostConfig(
   host: HostSettings,
   bases: Readonly<Record<NetworkName, number>>,
   settings: Settings,
+  shape: Shape,
 ): HostConfig {
   const addresses = byNetwork(
-    (name) => host.addresses[name] ?? formatAddress(bases[name] + host.id),
+    (name) => host.addresses[shape.layout[name]] ?? formatAddress(bases[name] + host.id),
   );
   const bmc = bmcOf(host, addresses.management, settings);
   const { ssh } = settings.inventory;
   const name = shortName(host.name);
+  // A host's own interface goes before the common one.
+  const ports = { ...settings.inventory.nics, ...host.nics } as HostConfig["ports"];
+  const providerPorts = physicalNetworksOn(shape, host.roles).map((each): [string, string] => {
+    const named =
+      each.name === EXTERNAL
+        ? ports.provider?.name
+        : (host.providerPorts?.[each.name] ?? each.interface);
+    return [each.name, settings.backend === "inventory" ? named! : createdPort(shape, each.name)];
+  });
   return {
     name,
     ...(name === host.name ? {} : { fullName: host.name }),
@@ -257,8 +283,8 @@ function hostConfig(
       ...(host.ssh?.hostKey === undefined ? {} : { hostKey: host.ssh.hostKey }),
     },
     ...(bmc ? { bmc } : {}),
-    // A host's own interface goes before the common one.
-    ports: { ...settings.inventory.nics, ...host.nics } as HostConfig["ports"],
+    ports,
+    providerPorts: Object.fromEntries(providerPorts),
     disks: host.disks ?? [],
   };
 }
@@ -289,13 +315,6 @@ function bmcOf(
     cipher: bmc.cipher ?? inventory.bmc.cipher,
     ownPassword: bmc.ownPassword,
   };
-}
-
-function byNetwork<T>(value: (name: NetworkName) => T): Record<NetworkName, T> {
-  return Object.fromEntries(networkNames.map((name) => [name, value(name)])) as Record<
-    NetworkName,
-    T
-  >;
 }
 
 /** Pulumi sorts the keys of a stack file. Their order decides that of the sections in a host's file. */

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { cleanIp, cleanRange, spanOf } from "./spans";
 
 /** What options are made of. */
 
@@ -77,3 +78,41 @@ export const properties = z
   .refine((all) => Object.keys(all).every((key) => /^[\w:. -]{1,255}$/.test(key)), {
     error: "Nova refuses the name of one of these; use letters, digits and - _ : . only",
   });
+
+export const interfaceName = text(
+  /^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$/,
+  "is not the name of a network interface",
+  "write it as `ip link` shows it, 15 characters at most",
+).meta({ description: "The interface, as `ip link` shows it.", examples: ["bond0.110"] });
+
+export const pemFile = (description: string): z.ZodString =>
+  text(
+    /^(?!\/|(?:.*\/)?\.\.\/).*\.(?:pem|crt)$/,
+    "is not the path of a certificate in the project",
+    "set the path of a .pem file, from the project's folder",
+  ).meta({ description, examples: ["tls/production.pem"] });
+
+/** It becomes a part of the names of interfaces, pools or secrets. */
+export const plainName = (longest: number): z.ZodString =>
+  text(
+    /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/,
+    "is not a valid name",
+    "use letters, digits and inner hyphens, and begin with a letter",
+    (name) => name.toLowerCase().replaceAll("_", "-"),
+  ).max(longest);
+
+/** An address of IPv4 or IPv6. */
+export const anyAddress = z
+  .string()
+  .overwrite(cleanIp)
+  .meta({ examples: ["203.0.113.1"] });
+
+/** A network of IPv4 or IPv6. An address alone stands for itself. */
+export const addressRange = z
+  .string()
+  .overwrite(cleanRange)
+  .refine((range) => range.includes("/") && spanOf(range) !== undefined, {
+    error: ({ input }) =>
+      `${JSON.stringify(input)} is not a network; write its first address and its prefix, such as 203.0.113.0/24 or 2001:db8:1::/64`,
+  })
+  .meta({ examples: ["203.0.113.0/24"] });

@@ -1,6 +1,7 @@
 import { parseAddress } from "./network";
 import type { HostSettings, Settings } from "./schema";
 import type { Former } from "./former";
+import type { Shape } from "./layout";
 
 /**
  * What rules are checked on: only what the schema found sound, so that one mistake is not reported twice.
@@ -9,6 +10,8 @@ export interface Candidate {
   /** Top-level options without a mistake of form; `hosts` is apart. */
   readonly settings: Partial<Omit<Settings, "hosts">>;
   readonly former: Former;
+  /** Undefined where the options of the networks have a mistake of form. */
+  readonly shape: Shape | undefined;
   /** Hosts without a mistake of form. */
   readonly hosts: readonly PlacedHost[];
   /** Name and id of every host, each where it is sound by itself: a wrong role does not hide a doubled id. */

@@ -12,10 +12,12 @@ import {
   label,
   properties,
   text,
+  addressRange,
+  interfaceName,
+  pemFile,
 } from "./primitives";
 import { withPrefix } from "./network";
 import { valueAt } from "./tree";
-import { shortName } from "./hosts";
 
 /**
  * Every option there is: its type, range, default, and where the number comes from. A default is for real servers;
@@ -28,7 +30,14 @@ import { shortName } from "./hosts";
  */
 
 export const roles = ["controller", "compute", "network", "storage"] as const;
-export const networkNames = ["management", "tunnel", "storage", "external"] as const;
+export const networkNames = [
+  "management",
+  "tunnel",
+  "storage",
+  "external",
+  "api",
+  "replication",
+] as const;
 
 /** Options that are encrypted in the stack's file. */
 export const secretOptions = ["seed", "secrets", "sshPrivateKey", "tlsPrivateKey"] as const;
@@ -48,13 +57,6 @@ const privateKey = (description: string) =>
       },
     )
     .describe(description);
-
-const pemFile = (description: string) =>
-  text(
-    /^(?!\/|(?:.*\/)?\.\.\/).*\.(?:pem|crt)$/,
-    "is not the path of a certificate in the project",
-    "set the path of a .pem file, from the project's folder",
-  ).meta({ description, examples: ["tls/production.pem"] });
 
 const network = z
   .strictObject({
@@ -122,12 +124,6 @@ const hostKey = text(
     examples: ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJ0K..."],
   });
 
-const interfaceName = text(
-  /^[A-Za-z0-9][A-Za-z0-9_.-]{0,14}$/,
-  "is not the name of a network interface",
-  "write it as `ip link` shows it, 15 characters at most",
-).meta({ description: "The interface, as `ip link` shows it.", examples: ["bond0.110"] });
-
 export const portNames = [...networkNames, "provider"] as const;
 
 /** An optional entry for each name. */
@@ -181,12 +177,10 @@ const host = z.strictObject({
     .refine((name) => !/^\d+\.[\d.]+$/.test(name), {
       error: "it is an address; write a name, such as ctl1",
     })
-    .refine((name) => shortName(name).length <= 15, {
-      error: ({ input }) => `"${shortName(String(input))}" is too long; use at most 15 characters`,
-    })
+
     .meta({
       description:
-        "Host name, with or without a domain. The cloud uses the part before the first dot: unique, at most 15 characters.",
+        "Host name, with or without a domain. The cloud uses the part before the first dot, in lower case, which must be unique.",
       examples: ["ctl1"],
     }),
   id: integer(2, 65534)
@@ -217,7 +211,7 @@ const host = z.strictObject({
   state: z
     .enum(["active", "drained", "absent"])
     .describe(
-      "`drained` moves the servers (VMs) of a compute host, or the data of a storage host, to others and stops its services, so that you can remove it. `absent` leaves out a host that is away for repair. Default active.",
+      "`drained` moves the servers (VMs) of a compute host, or the data of a storage host, to others and stops its services, so that you can remove it. A controller or network host gives up only its servers. `absent` leaves out a host that is away for repair. Default active.",
     )
     .default("active"),
   rebuild: integer(1, 1000, 1).describe(
@@ -263,6 +257,14 @@ const host = z.strictObject({
     .optional(),
   nics: each(portNames, nic)
     .describe("Its interfaces, where they are not those of inventory.nics. For backend inventory.")
+    .optional(),
+  providerPorts: z
+    .record(z.string(), interfaceName)
+    .meta({
+      description:
+        "Its interfaces for `physicalNetworks`, by their names, where they differ from those of other hosts. For backend inventory.",
+      examples: [{ trunk: "eno2" }],
+    })
     .optional(),
   disks: z
     .array(
@@ -374,6 +376,10 @@ const hypervisor = z.strictObject({
       "The hypervisor's bridge for each network. If you leave one out, libvirt creates a network for this hypervisor's hosts only.",
     )
     .prefault({}),
+  providerBridges: z
+    .record(z.string(), interfaceName)
+    .describe("The hypervisor's bridge for each of `physicalNetworks`, by its name.")
+    .default({}),
   fence: z
     .strictObject({
       address: z
@@ -477,6 +483,21 @@ const timeouts = z
   })
   .describe("Time limits that have no option of their own.");
 
+const firewall = z
+  .strictObject({
+    operators: z
+      .array(addressRange)
+      .describe(
+        "Who reaches SSH and the internal APIs, besides the hosts. Include the machine that runs Pulumi. Default: all but the cloud's servers (VMs).",
+      )
+      .default([]),
+    trusted: z
+      .array(addressRange)
+      .describe("Who reaches every port, like a host. Default none.")
+      .default([]),
+  })
+  .describe("The firewall of every host.");
+
 const workers = z
   .strictObject({
     apiProcesses: integer(1, 64, 2).describe(
@@ -569,19 +590,30 @@ export const configSchema = z.strictObject({
   networks: z
     .strictObject({
       management: network.describe("APIs, database, message bus, cluster traffic."),
-      tunnel: network.describe("Traffic between servers (VMs) on different hosts."),
-      storage: network.describe("Ceph traffic."),
-      external: network.describe("Public API and floating addresses."),
+      tunnel: network
+        .describe("Traffic between servers (VMs) on different hosts. Default: management.")
+        .optional(),
+      storage: network
+        .describe("Traffic to Ceph and other storage. Default: management.")
+        .optional(),
+      external: network
+        .describe(
+          "Floating addresses, on the port `provider` of the network hosts. Default: only those of providerNetworks.",
+        )
+        .optional(),
+      api: network.describe("For the public VIP, if it is on no other network.").optional(),
+      replication: network.describe("Traffic between Ceph's OSDs. Default: storage.").optional(),
     })
     .meta({
-      description: "The cloud's networks. A host needs those of its roles.",
+      description:
+        "The hosts' networks. A host needs those of its roles. Two with the same cidr are one network.",
       examples: [{ management: { cidr: "10.77.0.0/24" } }],
     }),
   vips: z
     .strictObject({
       internal: address.describe("Address of the APIs on the management network."),
       public: address.meta({
-        description: "Address of the APIs on the external network.",
+        description: "Address of the APIs for users, on any of the networks.",
         examples: ["10.77.3.10"],
       }),
     })
@@ -621,6 +653,7 @@ export const configSchema = z.strictObject({
   ...serviceBlocks,
   workers: workers.prefault({}),
   timeouts: timeouts.prefault({}),
+  firewall: firewall.prefault({}),
   services: z
     .array(z.enum(optionalServices))
     .describe(

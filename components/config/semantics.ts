@@ -5,15 +5,16 @@ import { checkFencing } from "./fencing";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
-import { minimumSeedLength } from "./schema";
+import { minimumSeedLength, networkNames } from "./schema";
 import { checkPlacement, isRemovable } from "./storage";
 import { checkTls } from "./tls";
 import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
-import { checkSharedHosts, mustSurviveLoss } from "./availability";
+import { mustSurviveLoss } from "./availability";
 import { checkGroups } from "./groups";
+import { checkProviders } from "./providers";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -25,7 +26,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   const cidrs = checkNetworks(candidate, report);
   const duplicates = checkHosts(candidate, report);
   checkAddresses(candidate, cidrs, duplicates, report);
-  checkSharedHosts(candidate, report);
+  checkProviders(candidate, report, warn);
   checkControllers(candidate, report);
   checkRoles(candidate, report);
   checkDrained(candidate, report);
@@ -47,13 +48,23 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
 }
 
 /** Names, ids and roles; gives the places of the hosts whose id is another's. */
-function checkHosts({ hosts, marks }: Candidate, report: Report): ReadonlySet<number> {
+function checkHosts(
+  { hosts, marks, settings, shape }: Candidate,
+  report: Report,
+): ReadonlySet<number> {
   checkNames("hosts", marks, "host", report);
   const ids = new Map<number, string>();
   const duplicates = new Set<number>();
   for (const { index, name, id } of marks) {
     if (name === "localhost") {
       report(`hosts[${index}].name`, "localhost is reserved", "choose another name");
+    }
+    if (settings.backend === "lab" && name !== undefined && name.length > 40) {
+      report(
+        `hosts[${index}].name`,
+        `"${name}" is too long for a lab`,
+        "use at most 40 characters",
+      );
     }
     if (id === undefined) continue;
     const holder = ids.get(id);
@@ -67,7 +78,15 @@ function checkHosts({ hosts, marks }: Candidate, report: Report): ReadonlySet<nu
       );
     }
   }
-  for (const { index, roles } of hosts) {
+  for (const { addresses, index, roles } of hosts) {
+    for (const name of networkNames.filter(
+      (each) => shape && addresses[each] && shape.layout[each] !== each,
+    ))
+      report(
+        `hosts[${index}].addresses.${name}`,
+        `there is no separate ${name} network`,
+        `remove it, or set networks.${name}`,
+      );
     const twice = roles.find((role, i) => roles.indexOf(role) !== i);
     if (twice) {
       report(`hosts[${index}].roles`, `${twice} is listed twice`, "list each role once");

@@ -65,6 +65,7 @@ function respellMap(path: Path, map: Options, notes: Notes): Options {
 /** A host in the name of a secret or file has its short name. */
 export function respellKey(parent: Path, key: string): string {
   const block = formatPath(parent);
+  if (/\.provider(?:Ports|Bridges)$/.test(block)) return key.toLowerCase().replaceAll("_", "-");
   if (block === "config") return key.replace(/^[^/]+(?=\/)/, shortName);
   const isSecret = block === "secrets" || block === "secretVersions";
   return isSecret ? key.replace(/(?<=^(?:bmc|ssh-host)-).+/, shortName) : key;

@@ -30,6 +30,8 @@ import {
 import { Step } from "./step";
 import type { Journal } from "./journal";
 import { removedServices, stopContent } from "./removal";
+import { ProviderNetworks } from "../openstack/neutron/provider-networks";
+import { EXTERNAL } from "../config/layout";
 
 export interface Context {
   readonly cloud: Cloud;
@@ -45,6 +47,8 @@ export interface Deployed {
   readonly steps: readonly Step[];
   /** Undefined without compute hosts, or with `content.enabled: false`. */
   readonly content: Content | undefined;
+  /** Of the external network and the provider networks, by name. */
+  readonly networkIds: Readonly<Record<string, pulumi.Output<string>>>;
   /** What has to be there before the cloud is used. */
   readonly last: readonly pulumi.Resource[];
 }
@@ -83,6 +87,10 @@ export class Deployment {
             ),
           )
         : undefined;
+    const providers =
+      whole && (cloud.providerNetworks.length > 0 || cloud.neutron.ipv6Pool)
+        ? new ProviderNetworks(this.context, this.onAll("neutron.start"))
+        : undefined;
     for (const host of hosts) {
       const isAbsent = host.state === "absent";
       const drains =
@@ -96,7 +104,11 @@ export class Deployment {
     return {
       steps: [...[...this.steps.keys()].flatMap((name) => this.onAll(name)), ...stops],
       content,
-      last: [...ends, registration, ...(content ? [content] : [])],
+      networkIds: {
+        ...(content?.externalNetworkId && { [EXTERNAL]: content.externalNetworkId }),
+        ...providers?.ids,
+      },
+      last: [...ends, registration, ...[content, providers].filter((each) => each !== undefined)],
     };
   }
 

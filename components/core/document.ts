@@ -3,7 +3,6 @@ import * as path from "node:path";
 import type { Cloud, HostConfig } from "../config";
 import { remember } from "../config/once";
 import type { Secrets } from "../secrets";
-import type { Host } from "../hosts/host";
 import { PACKAGE } from "./paths";
 
 /** What a step sends to its host, for those that write it and those that read it in a plan. Without Pulumi. */
@@ -89,7 +88,7 @@ export interface StepContent {
   /** Such as `nova/start.sh`, for what is not a file. Several are joined. */
   readonly script?: string | readonly string[];
   /** The service's check, for the script to end with; status and drift use it too. */
-  readonly verify?: string | undefined;
+  readonly verify?: string | readonly string[] | undefined;
   /** Seconds that the host gives it. Default 1800 to install, 600 to bootstrap, 1200 to start, 300 for the rest. */
   readonly timeout?: number;
 }
@@ -100,7 +99,7 @@ export interface StepContent {
  */
 export type Check = (
   cloud: Cloud,
-  host: Pick<Host, "name" | "addresses" | "roles" | "state">,
+  host: HostConfig,
 ) => Pick<StepContent, "params" | "secrets" | "verify">;
 
 /** More parameters for a script that shares its document with a check. */

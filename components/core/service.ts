@@ -49,6 +49,10 @@ export interface Port {
   readonly port: number;
   readonly protocol: "tcp" | "udp";
   readonly purpose: string;
+  /** The end of a range of ports. */
+  readonly last?: number;
+  /** Who may send to it: other hosts, only their tunnel endpoints, or also `firewall.operators`. Default hosts. */
+  readonly peers?: "hosts" | "tunnel" | "operators";
   /** False if no daemon of the host listens there. */
   readonly listens?: false;
 }

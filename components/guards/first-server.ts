@@ -6,6 +6,7 @@ import { SMALLEST, withGuests } from "../access/guests";
 import type { OpenStack } from "../access/openstack";
 import { cloudFolder } from "../core/paths";
 import { onHost } from "../access/ssh";
+import { hasExternal } from "../config/layout";
 
 /**
  * Boot two servers, reach them by ping and ssh at their floating addresses, write to a volume in the first, read it in the
@@ -25,6 +26,15 @@ export async function firstServers(
     flavors.some(({ name }) => name === SMALLEST)
   )) {
     print(`no servers: the cloud has no compute hosts, no test image, or no flavor ${SMALLEST}`);
+    return;
+  }
+  const floating = cloud.providerNetworks.filter(({ external }) => external);
+  // A lab's machine is in no VLAN.
+  if (
+    !hasExternal(cloud) &&
+    (floating.length === 0 || (cloud.backend === "lab" && floating.some(({ vlan }) => vlan)))
+  ) {
+    print("no servers: this machine reaches no floating IPs");
     return;
   }
   const api = await login();

@@ -47,6 +47,7 @@ const FINDERS: Readonly<Record<string, Finder>> = {
     "networks",
     { name: "name", external: "router:external" },
   ],
+  "openstack:networking/subnetPool:SubnetPool": ["network", "/v2.0/subnetpools", "subnetpools"],
   "openstack:networking/subnet:Subnet": [
     "network",
     "/v2.0/subnets",

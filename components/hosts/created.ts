@@ -1,8 +1,9 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import type { HostConfig, NetworkName } from "../config";
+import type { Cloud, HostConfig, NetworkName } from "../config";
 import { connectionDefaults } from "../core/step";
-import type { BackendArgs } from "./host";
+import type { BackendArgs, Host } from "./host";
+import { byNetwork } from "../config/layout";
 
 /** What the backends share that create hosts: lab and libvirt. */
 
@@ -15,8 +16,13 @@ export const NICS: Readonly<Record<NetworkName, string>> = {
   tunnel: "tun0",
   storage: "sto0",
   external: "ext0",
+  api: "api0",
+  replication: "rep0",
 };
-export const PROVIDER_NIC = "prv0";
+
+export function createdNics({ layout }: Cloud): Host["nics"] {
+  return byNetwork((purpose) => NICS[layout[purpose]]);
+}
 
 /** To a host that was created with keys of this stack. */
 export function connection(

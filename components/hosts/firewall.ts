@@ -1,5 +1,10 @@
 import { lines } from "../core/render";
-import type { ServiceFiles, Target } from "../core/service";
+import { type Port, type ServiceFiles, type Target, tcp } from "../core/service";
+import type { NetworkName } from "../config";
+import { tenantRanges } from "../config/providers";
+import { contains, isVersion6 } from "../config/spans";
+import { runsOn } from "../core/runs-on";
+import { hostPeers, tunnelPeers } from "./peers";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";
 
@@ -19,7 +24,8 @@ export function firewallFiles(target: Target): ServiceFiles {
         "        iif lo accept",
         "        fib daddr type local fib daddr . iif type != local drop",
         "    }",
-        ...(target.host.nics.external ? externalChain(target) : []),
+        ...outsideNetworks(target).flatMap((network) => outsideChains(target, network)),
+        ...peersChain(target),
         "}",
       ),
       validate: ["nft", "--check", "--file", "{}"],
@@ -28,27 +34,113 @@ export function firewallFiles(target: Target): ServiceFiles {
   };
 }
 
-/** New connections from the external network end at the public VIP's ports, and none goes on to another network. */
-function externalChain({ cloud, host, services }: Target): string[] {
-  const { addresses, nics, ssh } = host;
+/** The networks that only users are on. */
+function outsideNetworks({ cloud: { layout }, host }: Target): NetworkName[] {
+  return (["external", "api"] as const).filter(
+    (name) => layout[name] === name && layout.replication !== name && host.nics[name] !== "",
+  );
+}
+
+const NEW = "tcp flags & (syn | ack) == syn";
+
+const set = (items: readonly (string | number)[]): string =>
+  `{ ${[...new Set(items)].join(", ")} }`;
+
+function chain(name: string, hook: string, rules: readonly string[]): string[] {
+  const all = [`type filter hook ${hook} priority filter; policy accept;`, ...rules];
+  return [`    chain ${name} {`, ...all.map((rule) => `        ${rule}`), "    }"];
+}
+
+function toPublicApis({ cloud, services }: Target): string {
+  return `ip daddr ${cloud.vips.public} tcp dport ${set(publicPorts(cloud, services))} accept`;
+}
+
+/** New connections from such a network end at the public VIP's ports, and none goes on to another network. */
+function outsideChains(target: Target, network: NetworkName): string[] {
+  const { addresses, nics, ssh } = target.host;
+  const logsInHere =
+    ssh.address !== addresses.management ||
+    target.cloud.inventory.bastion?.address === addresses[network];
   return [
-    "    chain from_external {",
-    "        type filter hook input priority filter; policy accept;",
-    `        iifname != "${nics.external}" accept`,
-    `        ip daddr ${cloud.vips.public} tcp dport { ${publicPorts(cloud, services).join(", ")} } accept`,
-    // This program may log in here, on 22 behind a forwarded port.
-    ...(ssh.address === addresses.management &&
-    cloud.inventory.bastion?.address !== addresses.external
-      ? []
-      : [`        tcp dport { ${[...new Set([22, ssh.port])].join(", ")} } accept`]),
-    "        tcp flags & (syn | ack) == syn drop",
-    "        udp dport 6081 drop",
-    "    }",
-    "    chain forward_external {",
-    "        type filter hook forward priority filter; policy accept;",
-    `        iifname "${nics.external}" drop`,
-    "    }",
+    ...chain(`from_${network}`, "input", [
+      `iifname != "${nics[network]}" accept`,
+      toPublicApis(target),
+      // This program may log in here, on 22 behind a forwarded port.
+      ...(logsInHere ? [`tcp dport ${set([22, ssh.port])} accept`] : []),
+      `${NEW} drop`,
+      "udp dport 6081 drop",
+    ]),
+    ...chain(`forward_${network}`, "forward", [`iifname "${nics[network]}" drop`]),
   ];
+}
+
+/** A rule for each IP version among these senders. */
+function from(ranges: readonly string[], rule: string): string[] {
+  return (["ip", "ip6"] as const).flatMap((family) => {
+    const own = ranges.filter((range) => isVersion6(range) === (family === "ip6"));
+    return own.length > 0 ? [`${family} saddr ${set(own)} ${rule}`] : [];
+  });
+}
+
+/** What matches new connections to these ports. */
+function to(ports: readonly Port[]): string[] {
+  return (["tcp", "udp"] as const).flatMap((protocol) => {
+    const own = ports
+      .filter((each) => each.protocol === protocol)
+      .sort((a, b) => a.port - b.port)
+      .map(({ last, port }) => (last ? `${port}-${last}` : port));
+    return own.length > 0
+      ? [`${protocol} dport ${set(own)}${protocol === "tcp" ? ` ${NEW}` : ""}`]
+      : [];
+  });
+}
+
+/** Each port of the cloud is open to its peers, on whichever interface they arrive. Other ports are closed only to servers (VMs). */
+function peersChain(target: Target): string[] {
+  const { cloud, host, services } = target;
+  const { operators, trusted } = cloud.firewall;
+  const own = services.filter((each) => runsOn({ roles: host.roles }, each));
+  const ports: Port[] = [
+    ...own.flatMap((each) => each.ports).filter(({ listens }) => listens !== false),
+    { ...tcp(host.ssh.port, "SSH"), peers: "operators" },
+  ];
+  const openTo = (who: Port["peers"]): string[] =>
+    to(ports.filter(({ peers = "hosts" }) => peers === who));
+  const apis = own
+    .flatMap(({ frontends = [] }) => frontends)
+    .filter(({ endpoint }) => endpoint)
+    .map(({ port }) => port);
+  const forOperators = [
+    ...openTo("operators"),
+    ...(apis.length > 0 ? [`ip daddr ${cloud.vips.internal} tcp dport ${set(apis)}`] : []),
+  ];
+  // A server on the host's own wire can use link-local addresses.
+  const tenants = [
+    ...tenantRanges(cloud),
+    ...(cloud.providerNetworks.length > 0 ? ["fe80::/10"] : []),
+  ];
+  return chain("by_peer", "input", [
+    "iif lo accept",
+    ...(apis.length > 0 ? [toPublicApis(target)] : []),
+    ...openTo("tunnel").flatMap((port) => [
+      ...from(tunnelPeers(cloud), `${port} accept`),
+      `${port} drop`,
+    ]),
+    ...from(hostPeers(cloud), "accept"),
+    // A wide range must not open ports for servers. One that names only servers does.
+    ...from(named(trusted, tenants), "accept"),
+    ...forOperators.flatMap((port) => from(named(operators, tenants), `${port} accept`)),
+    ...from(tenants, `${NEW} drop`),
+    ...from(trusted, "accept"),
+    ...forOperators.flatMap((port) =>
+      operators.length > 0 ? from(operators, `${port} accept`) : [`${port} accept`],
+    ),
+    ...to(ports).map((port) => `${port} drop`),
+  ]);
+}
+
+function named(ranges: readonly string[], tenants: readonly string[]): string[] {
+  return ranges.filter((range) => tenants.some((each) => contains(each, range)));
 }
 
 function publicPorts({ tls }: Target["cloud"], services: Target["services"]): number[] {

@@ -17,10 +17,9 @@ export interface BackendArgs {
 export interface Host extends HostConfig {
   /** How its SSH server is reached. The private key in it is secret. */
   readonly connection: pulumi.Input<command.types.input.remote.ConnectionArgs>;
-  /** The name of its interface on each network; none where no role of it needs the network. */
+  /** The name of its interface for each purpose; none where no role of it needs the network. */
   readonly nics: Readonly<Record<NetworkName, string>>;
-  /** A port on the external network without an address: Open vSwitch's uplink for the instances. */
-  readonly providerNic: string;
+
   /** Whole disks for Ceph OSDs; a storage host without one uses a file. */
   readonly disks: readonly string[];
   /** Whether it can confine a guest's process by cgroups and namespaces of its own. */

@@ -1,8 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type HostConfig, type NetworkName, networkNames } from "../config";
+import type { HostConfig } from "../config";
 import { connectionDefaults } from "../core/step";
 import { bmcFencing } from "./fencing";
 import type { BackendArgs, Host } from "./host";
+import { byNetwork } from "../config/layout";
 
 /**
  * Bare metal and other existing servers. This creates nothing: it uses the addresses, disks and network interfaces that the
@@ -16,8 +17,7 @@ export class Inventory extends pulumi.ComponentResource {
 
     this.hosts = args.cloud.hosts.map((host) => ({
       ...host,
-      nics: nics(host),
-      providerNic: host.ports.provider?.name ?? "",
+      nics: byNetwork((purpose) => host.ports[args.cloud.layout[purpose]]?.name ?? ""),
       confinesGuests: args.cloud.inventory.confinesGuests,
       up: [],
       // `destroy` leaves the servers and everything on them as they are.
@@ -27,12 +27,6 @@ export class Inventory extends pulumi.ComponentResource {
     }));
     this.registerOutputs({});
   }
-}
-
-function nics({ ports }: HostConfig): Host["nics"] {
-  return Object.fromEntries(
-    networkNames.map((network) => [network, ports[network]?.name ?? ""]),
-  ) as Record<NetworkName, string>;
 }
 
 function connection({ cloud, secrets }: BackendArgs, { ssh }: HostConfig): Host["connection"] {

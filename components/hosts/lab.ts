@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { type Cloud, type HostConfig, type NetworkName, networkNames } from "../config";
+import { type Cloud, type HostConfig, type NetworkName } from "../config";
 import { optionalServices } from "../config/secret-names";
 import type { Secrets } from "../secrets";
 import { RUNNER } from "../core/document";
@@ -8,12 +8,14 @@ import { installContent } from "../core/service";
 import { servicesIn, servicesOf } from "../services";
 import { sortedJson, stepDocument } from "../core/step";
 import { bmcFencing } from "./fencing";
-import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
+import { connection, localCommand, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
 import { leastMemoryMiB } from "./memory";
 import { runnerScript } from "./runner";
 import { scriptCommand } from "../core/paths";
 import { ownerRecord } from "./lab-owner";
+import { createdPort, EXTERNAL, hasExternal, ownNetworks } from "../config/layout";
+import { isVersion6 } from "../config/spans";
 
 /** Logs, database and queues of a lab host; its packages are in the shared image. */
 const HOST_DISK_MIB = 2048;
@@ -54,8 +56,7 @@ export class Lab extends pulumi.ComponentResource {
       const container = this.host(args, host, [network, image, ...disks]);
       return {
         ...host,
-        nics: NICS,
-        providerNic: PROVIDER_NIC,
+        nics: createdNics(cloud),
         confinesGuests: false,
         up: [container],
         machine: container,
@@ -112,16 +113,40 @@ function tag(cloud: Cloud): string {
 
 function networks(cloud: Cloud): object {
   // The machine itself is on the networks that its people use; tunnel and storage are the hosts' own.
-  const machineIsOn: readonly NetworkName[] = ["management", "external"];
+  const machineIsOn: readonly NetworkName[] = [
+    "management",
+    "external",
+    cloud.layout.api,
+    cloud.layout.external,
+  ];
   return Object.fromEntries(
-    networkNames.map((name) => [
+    ownNetworks(cloud).map((name) => [
       name,
       {
         cidr: cloud.networks[name].cidr,
         mtu: cloud.networks[name].mtu,
         ...(machineIsOn.includes(name) ? { address: cloud.lab.machineAddresses[name] } : {}),
+        ...(name !== "tunnel" && name === cloud.layout.tunnel ? { tunnel: true } : {}),
+        ...(name !== "external" && name === cloud.layout.external && hasExternal(cloud)
+          ? { provider: true }
+          : {}),
       },
     ]),
+  );
+}
+
+/** A bridge for each further physical network. The machine is the gateway of its flat network. */
+function wires(cloud: Cloud): object {
+  return Object.fromEntries(
+    cloud.physicalNetworks
+      .filter(({ name }) => name !== EXTERNAL)
+      .map(({ mtu, name }) => {
+        const flat = cloud.providerNetworks.find(
+          (each) => each.physicalNetwork === name && !each.vlan,
+        );
+        const subnet = flat?.subnets.find(({ cidr, gateway }) => gateway && !isVersion6(cidr));
+        return [createdPort(cloud, name), { mtu, cidr: subnet?.cidr, address: subnet?.gateway }];
+      }),
   );
 }
 
@@ -137,12 +162,12 @@ function machineSpec(cloud: Cloud): object {
     hosts: cloud.hosts.length,
     memoryMiB: Math.ceil(memoryMiB(cloud) / cloud.hosts.length),
     diskMiB: HOST_DISK_MIB,
-    networks: networks(cloud),
+    networks: { ...networks(cloud), ...wires(cloud) },
   };
 }
 
 function networkSpec(cloud: Cloud): object {
-  return { name: cloud.stack, tag: tag(cloud), networks: networks(cloud) };
+  return { name: cloud.stack, tag: tag(cloud), networks: { ...networks(cloud), ...wires(cloud) } };
 }
 
 function diskSpec(cloud: Cloud, { name }: HostConfig): object {
@@ -199,10 +224,11 @@ function hostSpec(cloud: Cloud, host: HostConfig, authorizedKey: string): object
     name: host.name,
     role: imageName(host),
     id: host.id,
-    addresses: host.addresses,
+    ...(host.fullName ? { hostname: host.fullName } : {}),
+    addresses: Object.fromEntries(ownNetworks(cloud).map((name) => [name, host.addresses[name]])),
     // So that a changed network is applied to the host too; the lab reads it from its own descriptor.
     networks: Object.fromEntries(
-      networkNames.map((name) => [
+      ownNetworks(cloud).map((name) => [
         name,
         { prefix: cloud.networks[name].prefix, mtu: cloud.networks[name].mtu },
       ]),

@@ -15,10 +15,11 @@ import type { Secrets } from "../secrets";
 import { service } from "../services";
 import { readScript, scriptFile, sortedJson } from "../core/step";
 import { virshFencing } from "./fencing";
-import { connection, localCommand, NICS, PROVIDER_NIC, SUITE } from "./created";
+import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
 import { scriptCommand } from "../core/paths";
 import { needsWatchdog } from "../config/fencing";
+import { createdPort, EXTERNAL, ownNetworks } from "../config/layout";
 
 const GIB = 1024 ** 3;
 
@@ -131,7 +132,7 @@ export class Libvirt extends pulumi.ComponentResource {
       { ...opts, dependsOn: [sweep], ignoreChanges: ["source"], retainOnDelete: true },
     );
     const networks = Object.fromEntries(
-      networkNames
+      ownNetworks(cloud)
         .filter((network) => hypervisor.bridges[network] === undefined)
         .map((network) => [
           network,
@@ -210,11 +211,9 @@ export class Libvirt extends pulumi.ComponentResource {
           { volumeId: root.id },
           ...(store ? [{ volumeId: store.id, scsi: true, wwn: wwn(cloud, host) }] : []),
         ],
-        networkInterfaces: ports(cloud, host).map(({ network, mac }) => {
-          const own = ground.networks[network];
-          return own
-            ? { networkId: own.id, mac }
-            : { bridge: hypervisor.bridges[network] as string, mac };
+        networkInterfaces: ports(cloud, host).map(({ bridge, network, mac }) => {
+          const own = network && ground.networks[network];
+          return own ? { networkId: own.id, mac } : { bridge: bridge!, mac };
         }),
         consoles: [{ type: "pty", targetPort: "0", targetType: "serial" }],
         // Without this the provider asks for spice, which few have; a socket is for root alone.
@@ -257,8 +256,7 @@ export class Libvirt extends pulumi.ComponentResource {
     );
     return {
       ...host,
-      nics: NICS,
-      providerNic: PROVIDER_NIC,
+      nics: createdNics(cloud),
       confinesGuests: true,
       disks: store ? [`/dev/disk/by-id/wwn-0x${wwn(cloud, host)}`] : [],
       up: [boot],
@@ -316,7 +314,7 @@ export function hostSpec(
   host: HostConfig,
 ) {
   const { sizes, storeDiskGiB, pool } = cloud.libvirt;
-  const { name, uri, kvm, bridges } = hypervisorOf(cloud, host);
+  const { name, uri, kvm } = hypervisorOf(cloud, host);
   const roleSizes = host.roles.map((role) => sizes[role]);
   const most = (key: "vcpus" | "diskGiB"): number =>
     Math.max(...roleSizes.map((each) => each[key]));
@@ -337,8 +335,11 @@ export function hostSpec(
     rebuild: host.rebuild,
     // What its ports are on: a bridge, or a network that is made.
     networks: Object.fromEntries(
-      networkNames.map((network) => [network, bridges[network] ?? madeNetwork(cloud, network)]),
-    ) as Record<NetworkName, string>,
+      ports(cloud, host).map(({ bridge, network, nic }) => [
+        network ?? nic,
+        bridge ?? madeNetwork(cloud, network!),
+      ]),
+    ) as Record<string, string>,
     network: networkConfig(cloud, host),
     // Versions of the keys that a first boot is given.
     keys: Object.fromEntries(
@@ -372,8 +373,8 @@ export function loss(host: string, before: HostSpec, next: HostSpec): string | u
     return `host ${host}: its ${stays} can't change from ${before[stays]} to ${next[stays]}, because its disks stay where they are. Fix: undo the change, or remove the host and add it again`;
   }
   const network = networkNames.find((each) => before.networks[each] !== next.networks[each]);
-  if (network && [before, next].some(({ networks }) => networks[network].startsWith(MADE))) {
-    return `host ${host}: the ${network} network can't change from ${before.networks[network]} to ${next.networks[network]}, because libvirt sets that only when it creates the network. Fix: undo the change, or run ./cloud destroy, then ./cloud up`;
+  if (network && [before, next].some(({ networks }) => networks[network]?.startsWith(MADE))) {
+    return `host ${host}: the ${network} network can't change from ${before.networks[network] ?? "none"} to ${next.networks[network] ?? "none"}, because libvirt sets that only when it creates the network. Fix: undo the change, or run ./cloud destroy, then ./cloud up`;
   }
   const smaller = Object.entries(before.disksGiB).find(
     ([disk, gib]) => (next.disksGiB[disk] ?? 0) < gib && !(rebuilt && disk === "vda"),
@@ -423,17 +424,34 @@ function specOf(inputs: Record<string, unknown> | undefined): HostSpec {
 
 interface Port {
   readonly nic: string;
-  readonly network: NetworkName;
+  /** Undefined for a further physical network. */
+  readonly network?: NetworkName;
+  /** Of the hypervisor. Undefined where libvirt creates the network. */
+  readonly bridge: string | undefined;
+  readonly mtu: number;
+  readonly address?: string;
   readonly mac: string;
 }
 
-/** The interfaces of a host, in order. The last has no address. */
+/** The interfaces of a host, in order. Those of physical networks come last, and have no address. */
 function ports(cloud: Cloud, host: HostConfig): Port[] {
-  const pairs: readonly (readonly [string, NetworkName])[] = [
-    ...networkNames.map((network) => [NICS[network], network] as const),
-    [PROVIDER_NIC, "external"],
-  ];
-  return pairs.map(([nic, network], i) => ({ nic, network, mac: mac(cloud, host, i) }));
+  const { bridges, providerBridges } = hypervisorOf(cloud, host);
+  const on = (network: NetworkName): Pick<Port, "bridge" | "mtu" | "network"> => ({
+    network,
+    bridge: bridges[network],
+    mtu: cloud.networks[network].mtu,
+  });
+  return [
+    ...ownNetworks(cloud).map((network) => ({
+      ...on(network),
+      nic: NICS[network],
+      address: `${host.addresses[network]}/${cloud.networks[network].prefix}`,
+    })),
+    ...cloud.physicalNetworks.map(({ mtu, name }) => ({
+      ...(name === EXTERNAL ? on(cloud.layout.external) : { bridge: providerBridges[name], mtu }),
+      nic: createdPort(cloud, name),
+    })),
+  ].map((port, i) => ({ ...port, mac: mac(cloud, host, i) }));
 }
 
 /**
@@ -458,17 +476,15 @@ function networkConfig(cloud: Cloud, host: HostConfig): object {
   return {
     version: 2,
     ethernets: Object.fromEntries(
-      ports(cloud, host).map(({ nic, network, mac: macaddress }) => [
+      ports(cloud, host).map(({ address, mtu, nic, mac: macaddress }) => [
         nic,
         {
           match: { macaddress },
           "set-name": nic,
-          mtu: cloud.networks[network].mtu,
+          mtu,
           dhcp4: false,
           "accept-ra": false,
-          ...(nic === PROVIDER_NIC
-            ? { optional: true }
-            : { addresses: [`${host.addresses[network]}/${cloud.networks[network].prefix}`] }),
+          ...(address ? { addresses: [address] } : { optional: true }),
           ...(nic === NICS[gateway ?? "management"] && gateway
             ? {
                 routes: [{ to: "0.0.0.0/0", via: cloud.networks[gateway].gateway }],
@@ -483,7 +499,7 @@ function networkConfig(cloud: Cloud, host: HostConfig): object {
 
 /** Where the way out is; the external network's comes first. */
 function networkWithGateway(cloud: Cloud): NetworkName | undefined {
-  return (["external", "management"] as const).find(
+  return ([cloud.layout.external, cloud.layout.api, "management"] as const).find(
     (name) => cloud.networks[name].gateway !== undefined,
   );
 }

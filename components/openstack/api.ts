@@ -53,7 +53,7 @@ interface ApiServiceArgs {
   readonly restarts?: Pick<Impact, "what" | "notice" | "apiCallsMayFail">;
   /** Its main configuration file. Default /etc/NAME/NAME.conf. */
   readonly file?: string;
-  readonly conf: (cloud: Cloud, host: Pick<Host, "addresses">) => IniSections;
+  readonly conf: (cloud: Cloud, host: Pick<Host, "addresses" | "name">) => IniSections;
   /** For the options that an operator adds to its files. */
   readonly options: OsloOptions;
   /** More configuration files that its programs are started with. */

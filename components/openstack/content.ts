@@ -11,10 +11,10 @@ import { SUITE } from "../hosts/created";
 import { BACKEND } from "./cinder/cinder";
 import { formerTestImages } from "./former-image";
 import { novaProperties } from "./nova/groups";
-import { PHYSICAL_NETWORK } from "./ovn-chassis/ovn-chassis";
 import { apiOptions } from "./registration";
 import { scriptCommand, scriptPath } from "../core/paths";
 import { inDatabases } from "./databases";
+import { EXTERNAL, hasExternal } from "../config/layout";
 
 /** Where the test image is built. */
 const GUEST = scriptPath("guest");
@@ -26,7 +26,7 @@ const UNLIMITED = -1;
  * try it with. Made through the cloud's API, and switched off by `content.enabled`.
  */
 export class Content extends pulumi.ComponentResource {
-  readonly externalNetworkId: pulumi.Output<string>;
+  readonly externalNetworkId: pulumi.Output<string> | undefined;
   /** Ids of what a first server needs. */
   readonly ids: readonly pulumi.Output<string>[];
 
@@ -40,9 +40,9 @@ export class Content extends pulumi.ComponentResource {
       ? (formerTestImages(context.journal, options) ?? [this.testImage(cloud, options)])
       : [];
     const flavors = this.flavors(cloud, options);
-    const subnet = this.externalNetwork(cloud, options);
-    this.externalNetworkId = subnet.networkId;
-    this.ids = [...images, ...flavors, subnet, this.volumeType(options)].map(({ id }) => id);
+    const subnets = hasExternal(cloud) ? [this.externalNetwork(cloud, options)] : [];
+    this.externalNetworkId = subnets[0]?.networkId;
+    this.ids = [...images, ...flavors, ...subnets, this.volumeType(options)].map(({ id }) => id);
     this.demo(context, options);
     this.registerOutputs({});
   }
@@ -106,7 +106,7 @@ export class Content extends pulumi.ComponentResource {
         name: "external",
         adminStateUp: true,
         external: true,
-        segments: [{ networkType: "flat", physicalNetwork: PHYSICAL_NETWORK }],
+        segments: [{ networkType: "flat", physicalNetwork: EXTERNAL }],
       },
       options,
     );

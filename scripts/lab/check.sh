@@ -165,7 +165,7 @@ check_subnets() {
       ip -j -4 address | jq -r '.[] | .ifname as $d | .addr_info[]? | select(.local) | "\(.local)/\(.prefixlen) \($d)"'
       ip -j -4 route show table all | jq -r '.[] | select(.dst != "default" and (.type // "unicast") == "unicast" and .dev) | "\(.dst) \(.dev)"'
     } | sort -u)
-  done < <(jq -r '.networks | to_entries[] | "\(.key) \(.value.cidr)"' <<<"$SPEC")
+  done < <(jq -r '.networks | to_entries[] | select(.value.cidr) | "\(.key) \(.value.cidr)"' <<<"$SPEC")
 }
 
 report() {

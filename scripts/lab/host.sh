@@ -4,13 +4,13 @@
 verb_host() {
   need_root
   read_spec
-  local vars lab name role id authorized_key bmc_address bmc_port bmc_user
+  local vars lab name hostname role id authorized_key bmc_address bmc_port bmc_user
   local -A ADDRESS
   vars=$(jq -r '
     . as $s
-    | {lab, name, role, id, authorized_key: .authorizedKey,
+    | {lab, name, hostname: (.hostname // .name), role, id, authorized_key: .authorizedKey,
        bmc_address: .bmc.address, bmc_port: .bmc.port, bmc_user: .bmc.user}
-    + (["management", "tunnel", "storage", "external"] | map({key: "ADDRESS[\(.)]", value: $s.addresses[.]}) | from_entries)
+    + (.addresses | keys | map({key: "ADDRESS[\(.)]", value: $s.addresses[.]}) | from_entries)
     | to_entries[] | "\(.key)=\(.value | @sh)"' <<<"$SPEC")
   eval "$vars"
   check_host_name "$name"
@@ -118,7 +118,7 @@ host_conf() {
   local network mtu offload nics=''
   while read -r network _ mtu offload _; do
     nics+="${NIC[$network]} $(nic_peer "$TAG" "$id" "$network") ${BRIDGE[$network]} $(mac "$name" "$network") $mtu $offload"$'\n'
-    [[ $network != external ]] ||
+    [[ $network != "$PROVIDER" ]] ||
       nics+="${NIC[provider]} $(nic_peer "$TAG" "$id" provider) ${BRIDGE[$network]} $(mac "$name" provider) $mtu $offload"$'\n'
   done <<<"$PLAN"
   printf '%s=%q\n' HOST_NAME "$name" HOST_ROLE "$role" HOST_MACHINE "$LAB-$name" HOST_CGROUP "osha-$LAB/$name" \
@@ -131,13 +131,14 @@ host_files() {
   local seed=$dir/seed.new network cidr file
   rm -rf "$seed"
   mkdir -p "$seed"/etc/{ssh/sshd_config.d,systemd/{network,journald.conf.d}} "$seed/root/.ssh"
-  printf '%s\n' "$name" >"$seed/etc/hostname"
+  printf '%s\n' "$hostname" >"$seed/etc/hostname"
   sha256sum <<<"$LAB/$name" | cut -c1-32 >"$seed/etc/machine-id"
   # These two are the plan's later. Another text here would replace it on hosts that run.
   printf '127.0.0.1 localhost\n\n' >"$seed/etc/hosts"
   # Without a name server every look-up fails at once instead of timing out.
   printf 'options timeout:1 attempts:1\n\n' >"$seed/etc/resolv.conf"
   while read -r network cidr _; do
+    [[ $network != prv? ]] || continue
     {
       printf '[Match]\nName=%s\n\n[Network]\nAddress=%s/%s\n' "${NIC[$network]}" "${ADDRESS[$network]}" "${cidr#*/}"
       # Addresses of Pacemaker or Open vSwitch are not networkd's to remove, and a cable that is pulled and

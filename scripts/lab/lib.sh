@@ -6,11 +6,13 @@
 DEFAULT_STATE=/var/lib/openstack-ha
 STATE=${OPENSTACK_HA_STATE:-$DEFAULT_STATE}
 CACHE=${OPENSTACK_HA_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/openstack-ha}
-declare -A BRIDGE=([management]=br-mgmt [tunnel]=br-tun [storage]=br-sto [external]=br-ext)
+declare -A BRIDGE=([management]=br-mgmt [tunnel]=br-tun [storage]=br-sto [external]=br-ext [api]=br-api [replication]=br-rep)
 # prv0 is a second port on the external network, without an address: Open vSwitch carries guests' packets through it.
-declare -A NIC=([management]=mgmt0 [tunnel]=tun0 [storage]=sto0 [external]=ext0 [provider]=prv0)
+declare -A NIC=([management]=mgmt0 [tunnel]=tun0 [storage]=sto0 [external]=ext0 [api]=api0 [replication]=rep0 [provider]=prv0)
 # Short names of the networks, for interface names of at most 15 characters.
-declare -A SHORT=([management]=mgmt [tunnel]=tun [storage]=sto [external]=ext)
+declare -A SHORT=([management]=mgmt [tunnel]=tun [storage]=sto [external]=ext [api]=api [replication]=rep)
+# Further physical networks: hosts have a port there, and no address.
+for wire in prv{1..9}; do BRIDGE[$wire]=br-$wire NIC[$wire]=$wire SHORT[$wire]=$wire; done
 
 say() { printf '%s\n' "$*" >&2; }
 die() {
@@ -91,12 +93,13 @@ want_lab() {
   load_lab
 }
 
-# load_lab: TAG, MANAGEMENT (its cidr) and PLAN, one line per network: "NAME CIDR MTU OFFLOAD ADDRESS" (ADDRESS "-":
+# load_lab: TAG, MANAGEMENT (its cidr), PROVIDER (the network of prv0) and PLAN, one line per network: "NAME CIDR MTU OFFLOAD ADDRESS" (ADDRESS "-":
 # the machine has none there). Checksum offload is off where Open vSwitch in userspace may take the packets: it
 # forwards the half-made checksums of a veth as they are, and TCP dies while ping works.
 load_lab() {
-  eval "$(jq -r '@sh "TAG=\(.tag) MANAGEMENT=\(.networks.management.cidr) PLAN=\([.networks | to_entries[]
-    | "\(.key) \(.value.cidr) \(.value.mtu) \(.key != "tunnel" and .key != "external") \(.value.address // "-")"]
+  eval "$(jq -r '@sh "TAG=\(.tag) MANAGEMENT=\(.networks.management.cidr) PROVIDER=\(.networks | map_values(select(.provider)) | keys[0] // "external")
+    PLAN=\([.networks | to_entries[]
+    | "\(.key) \(.value.cidr // "-") \(.value.mtu) \(.value.tunnel or .value.provider or (.key | test("^(tunnel|external|prv)")) | not) \(.value.address // "-")"]
     | join("\n"))"' "$LABDIR/lab.json")"
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A lab's network: one namespace with four bridges, and a veth pair ("cable") from the machine into each network on
+# A lab's network: one namespace with a bridge for each network, and a veth pair ("cable") from the machine into each network on
 # which the machine has an address. Nothing else of the machine's own network is touched.
 
 verb_network() {
@@ -34,7 +34,7 @@ verb_network() {
 
 # network_replan SPEC: other names or subnets mean another network; hosts would be left on the old one.
 network_replan() {
-  local what='{tag, cidrs: (.networks | map_values(.cidr))}' hosts
+  local what='{tag, cidrs: (.networks | with_entries(.value = if .key | test("^prv") then "any" else .value.cidr end))}' hosts
   [[ $(jq -cS "$what" <<<"$1") != $(jq -cS "$what" "$LABDIR/lab.json") ]] || return 0
   hosts=$(lab_hosts | tr '\n' ' ')
   [[ -z $hosts ]] ||
@@ -99,7 +99,7 @@ network_bridge() {
   fi
   ip -n "$NETNS" link set "$bridge" mtu "$mtu" up
   # The BMCs' addresses are /32, so that each comes and goes without the others; this is their way out.
-  ip -n "$NETNS" route replace "$cidr" dev "$bridge"
+  [[ $cidr == - ]] || ip -n "$NETNS" route replace "$cidr" dev "$bridge"
 }
 
 network_cable() {

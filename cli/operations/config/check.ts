@@ -4,6 +4,7 @@ import { type Context, iniFiles } from "../../../components/core/deploy";
 import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/hosts/host";
 import { namesOf } from "../../project/stack-file";
+import { byNetwork } from "../../../components/config/layout";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
 export function checked(stack: string, source: () => Source): Resolved | ConfigError {
@@ -21,8 +22,7 @@ export function checked(stack: string, source: () => Source): Resolved | ConfigE
 function checkFileNames(cloud: Cloud): void {
   const hosts: Context["hosts"] = cloud.hosts.map((host): Host => ({
     ...host,
-    nics: { management: "", tunnel: "", storage: "", external: "" },
-    providerNic: "",
+    nics: byNetwork(() => ""),
     confinesGuests: true,
     connection: { host: host.name },
     fencing: { address: "", agent: "", parameters: {}, files: {} },

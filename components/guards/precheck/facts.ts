@@ -16,6 +16,7 @@ export interface Link {
   /** The link that it is a VLAN of. */
   readonly parent?: string;
   readonly vlan?: number;
+  readonly kind?: "bond" | "bridge";
 }
 
 interface Address {
@@ -80,6 +81,9 @@ export interface HostFacts {
   readonly machineId: string;
   readonly os: { readonly id: string; readonly version: string; readonly name: string };
   readonly architecture: string;
+  readonly processors?: number;
+  /** The address that this machine or the bastion logs in from, if `firewall.operators` is set. */
+  readonly client?: string;
   readonly virtualisation: boolean;
   readonly processor?: Processor;
   readonly kvm: boolean;
@@ -164,6 +168,8 @@ export function parseFacts(text: string, arrived: number): HostFacts {
       name: os.PRETTY_NAME ?? "",
     },
     architecture: first("architecture"),
+    processors: Number(first("cpu")),
+    ...(first("client") ? { client: first("client").split(" ")[0]! } : {}),
     virtualisation: rows("cpu").length > 1,
     ...(sections.has("processor") ? { processor: processor(rows("processor")) } : {}),
     kvm: first("kvm") === "yes",
@@ -204,7 +210,7 @@ export function parseFacts(text: string, arrived: number): HostFacts {
   };
 }
 
-function sectionsOf(text: string): Map<string, string[]> {
+export function sectionsOf(text: string): Map<string, string[]> {
   const sections = new Map<string, string[]>();
   let current: string[] = [];
   for (const line of text.split("\n")) {
@@ -239,7 +245,7 @@ function hardware(rows: (section: string) => readonly string[]): Hardware {
 }
 
 /** `ip -d -o link show`. */
-function links(rows: readonly string[]): Link[] {
+export function links(rows: readonly string[]): Link[] {
   return rows.flatMap((line) => {
     const head = /^\d+: ([^:@\s]+)(?:@(\S+?))?: <([^>]*)> mtu (\d+)/.exec(line);
     if (!head) return [];
@@ -247,6 +253,7 @@ function links(rows: readonly string[]): Link[] {
     const word = (pattern: RegExp): string | undefined => pattern.exec(line)?.[1];
     const permanentMac = word(/permaddr ([0-9a-f:]{17})/);
     const master = word(/ master (\S+)/);
+    const kind = word(/\\\s+(bond|bridge) /) as Link["kind"];
     const vlan = word(/ vlan protocol \S+ id (\d+)/);
     return [
       {
@@ -257,6 +264,7 @@ function links(rows: readonly string[]): Link[] {
         up: flags!.split(",").includes("UP"),
         carrier: flags!.split(",").includes("LOWER_UP"),
         ...(master ? { master } : {}),
+        ...(kind ? { kind } : {}),
         ...(vlan && parent ? { parent, vlan: Number(vlan) } : {}),
       },
     ];

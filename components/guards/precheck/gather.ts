@@ -2,10 +2,10 @@ import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { hasCompute, servicesOf } from "../../services";
+import { servicesOf } from "../../services";
 import { asRoot } from "../../core/document";
 import { scriptFile } from "../../core/step";
-import { portsNeeded } from "../../config/inventory";
+import { portsNeeded } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
 import { type Bmc, type Cloud, type HostConfig, networkNames } from "../../config";
 import { knownHosts, sshConfig } from "../../access/credentials";
@@ -67,7 +67,18 @@ async function hostFacts(
   host: HostConfig,
   config: string,
 ): Promise<HostFacts | Unreached> {
-  const ssh = ["ssh", "-F", config, "-o", "BatchMode=yes", host.name, asRoot(host, "bash -s")];
+  // Outside of sudo, which hides it.
+  const client =
+    cloud.firewall.operators.length > 0 ? ' && echo "@@ client" && echo "$SSH_CLIENT"' : "";
+  const ssh = [
+    "ssh",
+    "-F",
+    config,
+    "-o",
+    "BatchMode=yes",
+    host.name,
+    asRoot(host, "bash -s") + client,
+  ];
   try {
     const done = await run(
       ssh,
@@ -82,19 +93,18 @@ async function hostFacts(
 
 /** What the script reads: arrays of Bash. */
 export function wanted(cloud: Cloud, host: HostConfig): string {
-  const whole = hasCompute(cloud);
-  const needed = portsNeeded(host.roles, whole);
+  const needed = portsNeeded(cloud, host.roles);
   const peers = networkNames
     .filter((network) => needed.includes(network))
     .flatMap((network) =>
       cloud.hosts
-        .filter((peer) => peer !== host && portsNeeded(peer.roles, whole).includes(network))
+        .filter((peer) => peer !== host && portsNeeded(cloud, peer.roles).includes(network))
         .map((peer) => `${network} ${peer.addresses[network]} ${cloud.networks[network].mtu}`),
     );
   // Only who is on a VIP's network can tell whether somebody has it.
   const vips = [
     ...(needed.includes("management") ? [cloud.vips.internal] : []),
-    ...(needed.includes("external") ? [cloud.vips.public] : []),
+    ...(needed.includes(cloud.layout.api) ? [cloud.vips.public] : []),
   ];
   // The controllers fence, so they have to find the BMCs.
   const bmcs = host.roles.includes("controller")

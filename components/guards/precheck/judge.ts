@@ -2,15 +2,9 @@ import { createHash } from "node:crypto";
 import { hasCompute, servicesOf } from "../../services";
 import { leastMemoryMiB } from "../../hosts/memory";
 import { uuidFor } from "../../core/render";
-import { portsNeeded } from "../../config/inventory";
+import { portsNeeded, ownNetworks } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
-import {
-  type Cloud,
-  type HostConfig,
-  networkNames,
-  type NicConfig,
-  type PortName,
-} from "../../config";
+import { type Cloud, type HostConfig, type NicConfig, type PortName } from "../../config";
 import {
   type Disk,
   type Facts,
@@ -24,6 +18,7 @@ import { judgeHardware } from "./hardware";
 import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
 import { needsWatchdog } from "../../config/fencing";
+import { judgeOperators, judgeProviders } from "./providers";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -60,7 +55,7 @@ type AtHost = (host?: string) => At;
 type Note = (found: string, fix: string, level?: Finding["level"]) => void;
 
 /** A host of the configuration that could be asked. */
-interface Known {
+export interface Known {
   readonly host: HostConfig;
   readonly facts: HostFacts;
   /** It is part of this cloud already: what is ours on it is no mistake. */
@@ -109,6 +104,8 @@ export function judge(
     judgeSystem(cloud, each);
     judgeStorage(cloud, each);
     judgePorts(cloud, each, keyOf);
+    judgeProviders(cloud, each);
+    judgeOperators(cloud, each);
     judgeListeners(cloud, each);
     judgeLeftovers(cloud, each);
     judgeSource(cloud, each);
@@ -301,7 +298,7 @@ function judgeDisk(disk: Disk, fsid: string, deployed: boolean, add: Note): void
 
 function judgePorts(cloud: Cloud, known: Known, keyOf: KeyOf): void {
   const { host, facts, at } = known;
-  for (const port of portsNeeded(host.roles, hasCompute(cloud))) {
+  for (const port of portsNeeded(cloud, host.roles)) {
     const nic = host.ports[port];
     if (nic === undefined) continue;
     const link = facts.links.find(({ name }) => name === nic.name);
@@ -361,19 +358,7 @@ function judgeLink(
   }
   judgeBond(facts, nic, link, at("nic", `.nics.${port}.bond`));
   const own = facts.addresses.filter(({ nic: name }) => name === nic.name);
-  if (port === "provider") {
-    if (own.length > 0 && host.ports.external?.name !== nic.name) {
-      add(
-        `${nic.name} has the address ${own[0]!.address}, and Open vSwitch needs a port without one`,
-        "remove the address, or choose another port",
-      );
-    }
-    // Open vSwitch's own are a bond of its kind.
-    if (!deployed && link.master !== undefined) {
-      add(`${nic.name} is part of ${link.master}`, "choose a port that nothing else uses");
-    }
-    return;
-  }
+  if (port === "provider") return;
   const wanted = host.addresses[port];
   const holder = facts.addresses.find(({ address }) => address === wanted);
   // Where packets are switched in userspace the tunnels' address is on a bridge that holds the port.
@@ -391,7 +376,16 @@ function judgeLink(
 }
 
 function judgeBond(facts: HostFacts, { name, bond }: NicConfig, link: Link, add: Note): void {
-  const master = link.parent ?? name;
+  const lower = (each: Link | undefined): string | undefined => {
+    if (each?.parent)
+      return lower(facts.links.find((other) => other.name === each.parent)) ?? each.parent;
+    return each?.kind === "bridge"
+      ? lower(
+          facts.links.find((other) => other.master === each.name && !other.name.startsWith("osb-")),
+        )
+      : each?.name;
+  };
+  const master = lower(link) ?? name;
   for (const member of bond ?? []) {
     const port = facts.links.find((each) => each.name === member);
     if (port === undefined) {
@@ -557,7 +551,7 @@ function judgeAddresses(cloud: Cloud, known: readonly Known[]): void {
     }
   }
   // An address that a machine outside the cloud also has.
-  for (const network of networkNames) {
+  for (const network of ownNetworks(cloud)) {
     for (const each of known) {
       const wanted = each.host.addresses[network];
       if (!each.facts.addresses.some(({ address }) => address === wanted)) continue;
@@ -601,10 +595,10 @@ function judgeVips(cloud: Cloud, known: readonly Known[]): void {
 
 /** Every pair of hosts on every network: packets of the network's own size, in both directions. */
 function judgePaths(cloud: Cloud, known: readonly Known[], on: AtHost): void {
-  for (const network of networkNames) {
+  for (const network of ownNetworks(cloud)) {
     const present = known.filter(
       ({ host, facts }) =>
-        portsNeeded(host.roles, hasCompute(cloud)).includes(network) &&
+        portsNeeded(cloud, host.roles).includes(network) &&
         facts.addresses.some(({ address }) => address === host.addresses[network]),
     );
     const result = (from: Known, to: Known): Ping | undefined =>

@@ -39,8 +39,8 @@ export function devicesXml(cloud: Cloud, controllers: readonly Host[]): string[]
 /** For a controller whose BMC died with it. A BMC that answers has power, so its host may run. */
 function silentDevice(cloud: Cloud, controllers: readonly Host[]): string {
   const addresses = controllers.map(
-    ({ addresses: { external, management, storage }, fencing, name }) =>
-      `${name}:${[management, storage, external, fencing!.address].join(",")}`,
+    ({ addresses: { api, management, storage }, fencing, name }) =>
+      `${name}:${[...new Set([management, storage, api, fencing!.address])].join(",")}`,
   );
   return stonith(cloud, SILENT, path.basename(SILENT_AGENT), {
     pcmk_host_map: addresses.join(";"),

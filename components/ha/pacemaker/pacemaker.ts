@@ -245,7 +245,7 @@ function resourcesXml(cloud: Cloud, hosts: readonly Host[]): string {
   return section("resources", [
     ...devicesXml(cloud, hosts),
     virtualIp(cloud, "internal", "management", hosts),
-    virtualIp(cloud, "public", "external", hosts),
+    virtualIp(cloud, "public", "api", hosts),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.
     `  <clone id="haproxy-clone">
 ${primitive(
@@ -275,13 +275,10 @@ function watchUnit(cloud: Cloud, host: Pick<Host, "name" | "nics">): string {
   const controllers = hostsWith(cloud, "controller");
   // A single controller pings itself: its VIP can't move.
   const others = controllers.filter(({ name }) => name !== host.name || controllers.length === 1);
-  const addresses = [
-    cloud.networks.external.gateway ?? [],
-    others.map((each) => each.addresses.external),
-  ];
+  const addresses = [cloud.networks.api.gateway ?? [], others.map((each) => each.addresses.api)];
   return programUnit(
     "Give up the public VIP without the external network",
-    [WATCH, EXTERNAL, host.nics.external, cloud.corosync.token, ...addresses.flat()].join(" "),
+    [WATCH, EXTERNAL, host.nics.api, cloud.corosync.token, ...addresses.flat()].join(" "),
     URGENT,
     ...slowerPolling(cloud),
   );
@@ -290,7 +287,7 @@ function watchUnit(cloud: Cloud, host: Pick<Host, "name" | "nics">): string {
 function virtualIp(
   cloud: Cloud,
   vip: "internal" | "public",
-  network: "management" | "external",
+  network: "management" | "api",
   hosts: readonly Pick<Host, "nics">[],
 ): string {
   return primitive(
@@ -322,7 +319,7 @@ function virtualIp(
 
 /** Where it has one name on all hosts; otherwise the agent finds it by its network. */
 function nicOf(
-  network: "management" | "external",
+  network: "management" | "api",
   hosts: readonly Pick<Host, "nics">[],
 ): { nic?: string } {
   const [nic, ...others] = new Set(hosts.map(({ nics }) => nics[network]));

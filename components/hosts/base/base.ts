@@ -24,7 +24,7 @@ export const base: Service = {
   health: "no failed unit of the cloud, and a firewall, free disk space and a clock that is set",
   memoryMiB: 280,
   packages: ["ca-certificates", "curl", "jq", "nftables", "procps", "python3", "rsync", "socat"],
-  ports: [tcp(22, "SSH, from the deployer")],
+  ports: [{ ...tcp(22, "SSH, from the deployer"), peers: "operators" }],
   impacts: [],
   check,
   stages: {
@@ -35,7 +35,7 @@ export const base: Service = {
           ...slowStarts(target.cloud),
           [OWN_UNITS]: { content: lines(...ownUnits(target)) },
           "/etc/hosts": { content: etcHosts(target.cloud) },
-          "/etc/hostname": { content: `${target.host.name}\n` },
+
           "/etc/sysctl.d/90-openstack-ha.conf": {
             // A lab's hosts have the machine's kernel.
             content: lines(

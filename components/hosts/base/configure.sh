@@ -24,7 +24,11 @@ load_firewall() {
 }
 [[ -e $loaded && $(<"$loaded") == "$(rules)" ]] || change "firewall" load_firewall
 
-[[ $(hostname) == "$STEP_HOST" ]] || change "hostname $(hostname) to $STEP_HOST" hostname "$STEP_HOST"
+# A host keeps its capitals and its domain. The services get their name for it from the plan.
+is_own_name() { [[ ${1,,}. == "$STEP_HOST".* ]]; }
+write_name() { install -m 644 /dev/stdin /etc/hostname.new <<<"$STEP_HOST" && mv /etc/hostname.new /etc/hostname; }
+is_own_name "$(grep -sm 1 '^[^#]' /etc/hostname)" || change /etc/hostname write_name
+is_own_name "$(hostname)" || change "hostname $(hostname) to $STEP_HOST" hostname --file /etc/hostname
 
 # A unit that has failed is for its own service's step to mend, which comes after this one.
 checking || systemctl reset-failed

@@ -63,6 +63,7 @@ const api = apiService({
       cluster: BACKEND,
       enabled_backends: BACKEND,
       glance_catalog_info: "image:glance:internalURL",
+      host: host.name,
       my_ip: host.addresses.management,
       transport_url: transportUrl(cloud),
       ...callTimeout(cloud),

@@ -10,7 +10,6 @@ import {
   transportUrl,
 } from "../oslo";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
-import { PHYSICAL_NETWORK } from "../ovn-chassis/ovn-chassis";
 import { tempest } from "./tempest";
 
 export const NEUTRON_PORT = 9696;
@@ -65,7 +64,10 @@ export const neutron: Service = apiService({
       bind_host: host.addresses.management,
       core_plugin: "ml2",
       // The upper limit of any network's MTU. ml2_conf.ini has that of each.
-      global_physnet_mtu: Math.max(cloud.networks.external.mtu, cloud.networks.tunnel.mtu),
+      global_physnet_mtu: Math.max(
+        ...cloud.physicalNetworks.map(({ mtu }) => mtu),
+        cloud.networks.tunnel.mtu,
+      ),
       // OVN has no agents that would ask Neutron.
       rpc_workers: 0,
       // A server starts when Nova hears that its port is up. The default pauses for 2 s after each message.
@@ -85,6 +87,7 @@ export const neutron: Service = apiService({
 });
 
 function ml2Conf(cloud: Cloud): IniSections {
+  const physical = cloud.physicalNetworks;
   return {
     ml2: {
       extension_drivers: "port_security",
@@ -92,22 +95,28 @@ function ml2Conf(cloud: Cloud): IniSections {
       overlay_ip_version: 4,
       // Neutron subtracts the tunnel's headers.
       path_mtu: cloud.networks.tunnel.mtu,
-      physical_network_mtus: `${PHYSICAL_NETWORK}:${cloud.networks.external.mtu}`,
-      tenant_network_types: "geneve",
+      physical_network_mtus: physical.map(({ mtu, name }) => `${name}:${mtu}`).join(),
+      tenant_network_types: physical.some(({ tenantVlans }) => tenantVlans)
+        ? "vlan,geneve"
+        : "geneve",
       type_drivers: "local,flat,vlan,geneve",
     },
-    ml2_type_flat: { flat_networks: PHYSICAL_NETWORK },
+    ml2_type_flat: { flat_networks: physical.map(({ name }) => name).join() },
     ml2_type_geneve: {
       // What OVN puts into Geneve's options, and IP, UDP and Geneve themselves.
       max_header_size: 38,
       vni_ranges: "1:65536",
     },
-    ml2_type_vlan: { network_vlan_ranges: PHYSICAL_NETWORK },
+    ml2_type_vlan: {
+      network_vlan_ranges: physical
+        .map(({ name, tenantVlans }) => [name, ...(tenantVlans?.split("-") ?? [])].join(":"))
+        .join(),
+    },
     ovn: {
       ...(cloud.neutron.nameservers.length > 0
         ? { dns_servers: cloud.neutron.nameservers.join(",") }
         : {}),
-      enable_distributed_floating_ip: false,
+      enable_distributed_floating_ip: cloud.neutron.distributedFloatingIps,
       // Neutron keeps them for ever: a server that makes up addresses would fill OVN's database.
       mac_binding_age_threshold: 300,
       ovn_l3_scheduler: "leastloaded",

@@ -1,28 +1,28 @@
 import type { Tempest } from "../../core/tempest";
+import { floatingNetwork } from "../../config/providers";
 
 export const tempest: Tempest = {
   common: {
     network: {
       build_interval: 2,
       build_timeout: 600,
-      floating_network_name: "external",
     },
     "network-feature-enabled": {
       ipv6_subnet_attributes: true,
       port_security: true,
     },
   },
-  async ofCloud({ idOf, list }) {
-    const external = await idOf(
-      "network",
-      "/v2.0/networks?router:external=true",
-      "networks",
-      "external",
-    );
+  async ofCloud({ cloud, idOf, list }) {
+    const name = floatingNetwork(cloud);
+    const external =
+      name && (await idOf("network", "/v2.0/networks?router:external=true", "networks", name));
     const extensions = await list<{ alias: string }>("network", "/v2.0/extensions", "extensions");
     return {
-      network: { public_network_id: external },
-      "network-feature-enabled": { api_extensions: extensions.map(({ alias }) => alias).join() },
+      network: { floating_network_name: name ?? "", public_network_id: external ?? "" },
+      "network-feature-enabled": {
+        floating_ips: name !== undefined,
+        api_extensions: extensions.map(({ alias }) => alias).join(),
+      },
     };
   },
 };

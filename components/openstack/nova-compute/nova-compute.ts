@@ -95,8 +95,8 @@ export const novaCompute: Service = {
   units: UNITS,
   disabled: ["iscsid.socket", "open-iscsi.service", "virtlockd-admin.socket", "virtlockd.socket"],
   ports: [
-    tcp(5900, "consoles (VNC), up to 6900, for the proxies"),
-    tcp(49152, "live migration, up to 49215"),
+    { ...tcp(5900, "consoles (VNC), up to 6900, for the proxies"), last: 6900 },
+    { ...tcp(49152, "live migration, up to 49215"), last: 49215 },
   ],
   impacts: [
     {

@@ -141,7 +141,7 @@ export const nova: Service = {
 /** The sections that controllers and compute hosts share. */
 export function commonSections(
   cloud: Cloud,
-  host: Pick<Host, "addresses">,
+  host: Pick<Host, "addresses" | "name">,
 ): Record<"DEFAULT" | "neutron", IniSections[string]> & Record<string, IniSections[string]> {
   return {
     ...keyManagerSections(cloud),
@@ -149,6 +149,7 @@ export function commonSections(
       cpu_allocation_ratio: cloud.nova.cpuAllocationRatio,
       // Debian's units kill a daemon 15 s after they ask it to stop.
       graceful_shutdown_timeout: 14,
+      host: host.name,
       my_ip: host.addresses.management,
       state_path: "/var/lib/nova",
       transport_url: transportUrl(cloud),

@@ -1,29 +1,33 @@
-import type { Cloud } from "../../config";
+import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { lines, programUnit, unitPath } from "../../core/render";
+import { lines } from "../../core/render";
 import { type Service, type ServiceFiles, udp } from "../../core/service";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { hasOwnEndpoints, tunnelEndpoint } from "../../hosts/peers";
+import {
+  ENDPOINT,
+  isGateway,
+  needsUplink,
+  providerFiles,
+  providerIds,
+  providerList,
+  UPLINK_FILES,
+} from "./providers";
 
-/** The bridge that carries the tunnels where packets are switched in userspace, and the one to the outside. */
+/** The bridge that carries the tunnels where packets are switched in userspace. */
 const TUNNEL_BRIDGE = "br-tun";
-const EXTERNAL_BRIDGE = "br-ex";
-/** What Neutron calls the external network's wire. */
-export const PHYSICAL_NETWORK = "external";
 
 /** It is connected to the southbound database, and its bridges carry what they have to. */
 const check: Check = (cloud, host) => ({
   params: {
-    bridge_address: inUserspace(cloud)
-      ? `${host.addresses.tunnel}/${cloud.networks.tunnel.prefix}`
-      : "",
-    external_bridge: isGateway(host) ? EXTERNAL_BRIDGE : "",
+    bridge_address: inUserspace(cloud) ? bridgeAddress(cloud, host) : "",
+    gateway: isGateway(host),
+    providers: providerList(host),
     tunnel_bridge: TUNNEL_BRIDGE,
   },
-  verify: "ovn-chassis/verify.sh",
+  verify: ["ovn-chassis/links.sh", "ovn-chassis/verify.sh"],
 });
-
-const UPLINK = "openstack-ha-uplink";
 
 /** Open vSwitch and OVN's controller on compute and network hosts; the latter are gateways. */
 export const ovnChassis: Service = {
@@ -47,7 +51,7 @@ export const ovnChassis: Service = {
     "ovs-record-hostname.service",
   ],
   ports: [
-    udp(6081, "Geneve, on the tunnel network"),
+    { ...udp(6081, "Geneve, on the tunnel network"), peers: "tunnel" },
     { ...udp(3784, "BFD, in the tunnels"), listens: false },
   ],
   impacts: [
@@ -66,7 +70,7 @@ export const ovnChassis: Service = {
       serversPause: true,
     },
     {
-      files: [unitPath(UPLINK)],
+      files: UPLINK_FILES,
       how: "restarts",
       what: "the watch over a gateway's link",
       turns: false,
@@ -89,9 +93,9 @@ export const ovnChassis: Service = {
   stages: {
     configure: {
       content: ({ cloud, host }) => ({
-        files: chassisFiles(cloud, host),
+        files: { ...chassisFiles(cloud, host), ...providerFiles(cloud, host) },
         // Its name until 0.3.1.
-        ...(isGateway(host) ? { absent: [networkFile(host.providerNic)] } : {}),
+        ...(ownPort(host) ? { absent: [networkFile(ownPort(host)!)] } : {}),
       }),
     },
     start: {
@@ -110,8 +114,24 @@ export function inUserspace(cloud: Cloud): boolean {
   return cloud.neutron.datapath === "userspace";
 }
 
-function isGateway({ roles }: Pick<Host, "roles">): boolean {
-  return roles.includes("network");
+function bridgeAddress(cloud: Cloud, host: HostConfig): string {
+  const { address, prefix } = tunnelEndpoint(cloud, host);
+  return `${address}/${prefix}`;
+}
+
+function tunnelNic(cloud: Cloud, { nics }: Host): string {
+  return hasOwnEndpoints(cloud) ? ENDPOINT : nics.tunnel;
+}
+
+/** Its port on the external network, unless the host needs that one too. */
+function ownPort({ nics, providerPorts: { external }, roles }: Host): string | undefined {
+  const used = [
+    nics.management,
+    nics.tunnel,
+    nics.storage,
+    ...(roles.includes("controller") ? [nics.api] : []),
+  ];
+  return external === undefined || used.includes(external) ? undefined : external;
 }
 
 function chassisParams(
@@ -121,9 +141,8 @@ function chassisParams(
   const ids: Record<string, string> = {
     hostname: host.name,
     "ovn-bridge-datapath-type": inUserspace(cloud) ? "netdev" : "system",
-    "ovn-bridge-mappings": isGateway(host) ? `${PHYSICAL_NETWORK}:${EXTERNAL_BRIDGE}` : "",
-    "ovn-cms-options": isGateway(host) ? "enable-chassis-as-gw" : "",
-    "ovn-encap-ip": host.addresses.tunnel,
+    ...providerIds(cloud, host),
+    "ovn-encap-ip": tunnelEndpoint(cloud, host).address,
     "ovn-encap-type": "geneve",
     "ovn-remote-probe-interval": String(ovnProbeMs(cloud)),
     "ovn-remote": ovnDatabase(cloud, "sb"),
@@ -131,14 +150,16 @@ function chassisParams(
   };
   return {
     external_ids: Object.entries(ids).map(([key, value]) => `${key}=${value}`),
+    management: host.addresses.management,
     mtu: cloud.networks.tunnel.mtu,
-    provider_nic: host.providerNic,
-    uplink: followsUplink(host) ? `${UPLINK}.service` : "",
-    tunnel_nic: host.nics.tunnel,
+    uplink_files: needsUplink(cloud, host) ? UPLINK_FILES : [],
+    tunnel_nic: tunnelNic(cloud, host),
+    tunnel_parent: host.nics.tunnel,
   };
 }
 
 function chassisFiles(cloud: Cloud, host: Host): ServiceFiles {
+  const port = ownPort(host);
   return {
     // Open vSwitch would make up another name at each start.
     "/etc/openvswitch/system-id.conf": { content: `${host.name}\n` },
@@ -146,27 +167,14 @@ function chassisFiles(cloud: Cloud, host: Host): ServiceFiles {
       ? {
           // Where packets are switched in userspace the tunnels' address has to be on a bridge that holds the port.
           [networkFile(TUNNEL_BRIDGE)]: {
-            content: network(TUNNEL_BRIDGE, [
-              `Address=${host.addresses.tunnel}/${cloud.networks.tunnel.prefix}`,
-            ]),
+            content: network(TUNNEL_BRIDGE, [`Address=${bridgeAddress(cloud, host)}`]),
           },
-          [networkFile(host.nics.tunnel)]: { content: network(host.nics.tunnel) },
+          [networkFile(tunnelNic(cloud, host))]: { content: network(tunnelNic(cloud, host)) },
           ...(host.roles.includes("compute") ? { [networkFile("taps")]: { content: TAPS } } : {}),
         }
       : {}),
     // Sorts after a file of the host's own, which may give the port VLANs.
-    ...(isGateway(host)
-      ? {
-          [`/etc/systemd/network/zz-${host.providerNic}.network`]: {
-            content: network(host.providerNic),
-          },
-        }
-      : {}),
-    ...(followsUplink(host)
-      ? {
-          [unitPath(UPLINK)]: { content: uplinkUnit(host.providerNic) },
-        }
-      : {}),
+    ...(port ? { [`/etc/systemd/network/zz-${port}.network`]: { content: network(port) } } : {}),
   };
 }
 
@@ -176,25 +184,6 @@ function chassisFiles(cloud: Cloud, host: Host): ServiceFiles {
  * in between: a guest in a hundred got no address.
  */
 const TAPS = network("tap*", [], ["ActivationPolicy=always-up", "RequiredForOnline=no"]);
-
-/** OVN's controller would cut off the servers of a compute host. */
-function followsUplink(host: Pick<Host, "roles">): boolean {
-  return isGateway(host) && !host.roles.includes("compute");
-}
-
-/**
- * OVN looks only at the tunnels: a gateway whose cable to the external network is pulled would keep its routers. This unit stops OVN's
- * controller there, so that other gateways take over, and starts it when the link is back.
- */
-function uplinkUnit(nic: string): string {
-  const link = `grep -q 1 /sys/class/net/${nic}/carrier`;
-  const wait = `until ${link}; do systemctl stop ovn-controller; sleep 1; done; systemctl start ovn-controller`;
-  const watch = `while ${link} || { sleep 1; ${link}; }; do sleep 1; done`;
-  return programUnit(
-    "Give up routers without a link to the external network",
-    `/bin/sh -c 'while :; do ${wait}; ${watch}; done'`,
-  );
-}
 
 /** Sorts before the files that the host was installed with. */
 function networkFile(nic: string): string {

@@ -1,9 +1,7 @@
 # shellcheck shell=bash
 # ovn-chassis, start: Open vSwitch runs with the planned bridges, and OVN's controller is connected.
 
-uplink=$(param uplink)
-# Only its own unit restarts for its file.
-mapfile -t files < <(param files | grep -v "/$uplink\$")
+mapfile -t files < <(param files)
 ready() { verify; }
 bridge_ready() { has_port "$bridge" "$nic" && ip -4 -oneline address show dev "$bridge" 2>/dev/null | grep -qF " $address "; }
 
@@ -26,7 +24,7 @@ bridge_up() {
     --may-exist add-port "$1" "$2" || fail "expected the bridge $1 with the port $2, got an error from ovs-vsctl. Fix: see the log"
   ip link set "$2" up
 }
-has_port() { [[ $(ovs-vsctl --timeout 10 port-to-br "$2" 2>/dev/null) == "$1" ]]; }
+
 
 if [[ -n $address ]]; then
   take_address() {
@@ -40,15 +38,46 @@ if [[ -n $address ]]; then
   }
   reload_networks() { networkctl reload; }
   mapfile -t networks < <(printf '%s\n' "${files[@]}" | grep '^/etc/systemd/network/')
+  [[ -e $NET/$nic ]] || change "interface $nic" add_endpoint "$nic" "$(param tunnel_parent)"
   bridge_ready || change "bridge $bridge with $nic and $address" take_address
   reloaded systemd-networkd reload_networks "${networks[@]}"
 fi
-external=$(param external_bridge)
-if [[ -n $external ]]; then
-  provider=$(param provider_nic)
-  datapath=system
-  [[ -z $address ]] || datapath=netdev
-  has_port "$external" "$provider" || change "bridge $external with $provider" bridge_up "$external" "$provider" "$datapath"
+datapath=system
+[[ -z $address ]] || datapath=netdev
+# provider_up BRIDGE PORT: a second physical port would make a loop.
+provider_up() {
+  local other
+  if ovs-vsctl --timeout 10 br-exists "$1"; then
+    for other in $(ovs-vsctl --timeout 10 list-ports "$1"); do
+      [[ $other == @("$2"|patch-*) ]] || ovs-vsctl --timeout 20 del-port "$other"
+    done
+  fi
+  # In userspace, the kernel gets the port's packets too.
+  [[ $datapath == system ]] || sysctl --quiet --ignore "net/ipv6/conf/$2/disable_ipv6=1"
+  bridge_up "$1" "$2" "$datapath"
+  ovs-vsctl --timeout 20 set Interface "$2" ofport_request=1
+}
+for each in $(ovs-vsctl --timeout 10 list-br 2>/dev/null); do
+  [[ $each != @(br-ex|brp-*) || $(param providers) == *":$each:"* ]] || change "removed bridge $each" ovs-vsctl --timeout 20 del-br "$each"
+done
+for each in $(param providers); do
+  IFS=: read -r network provider interface <<<"$each"
+  is_plugged "$network" "$interface" || change "veth pair at $interface" plug "$network" "$interface"
+  port=$(switch_port "$network" "$interface")
+  has_port "$provider" "$port" || [[ $(ip -4 -oneline address show dev "$port" 2>/dev/null) != *" $(param management)/"* ]] ||
+    fail "$port has the management address of $STEP_HOST, which Open vSwitch would cut off. Fix: see \"Share a bond\" in docs/networks.md"
+  if ! has_port "$provider" "$port" || [[ $(ovs-vsctl --timeout 10 get Interface "$port" ofport_request) != 1 ]]; then
+    change "bridge $provider with $port" provider_up "$provider" "$port"
+  fi
+done
+guard() { /usr/local/lib/openstack-ha/ovn-chassis/guard.sh "$1" /etc/openstack-ha/host-senders; }
+guard diff-flows || change "flows against forged senders" guard replace-flows
+checking || reload_units ovs-vswitchd.service
+
+uplink=openstack-ha-uplink.service
+mapfile -t uplink_files < <(param uplink_files)
+if ((${#uplink_files[@]} == 0)) && systemctl is-enabled --quiet "$uplink" 2>/dev/null; then
+  change "stopped $uplink" systemctl disable --quiet --now "$uplink"
 fi
 
 external_ids() {
@@ -67,5 +96,5 @@ done
 [[ $(ovs-vsctl --timeout 10 get-manager) == *ptcp:6640:127.0.0.1* ]] || change "manager on 127.0.0.1" ovs-vsctl --timeout 10 set-manager ptcp:6640:127.0.0.1
 
 units_running "ovn-controller.service ovn-host.service" "${files[@]}"
-[[ -z $uplink ]] || units_running "$uplink" "/etc/systemd/system/$uplink"
+((${#uplink_files[@]} == 0)) || units_running "$uplink" "${uplink_files[@]}"
 verified "$START_SECONDS"

@@ -1,17 +1,21 @@
 # shellcheck shell=bash
 # ovn-chassis, verify: the switch and OVN's controller run, it is connected, and the planned ports are up.
 
+has_port() { [[ $(ovs-vsctl --timeout $((10 * TIME_FACTOR)) port-to-br "$2" 2>/dev/null) == "$1" ]]; }
+
 verify() {
-  local state address external nic=
+  local state address each network bridge nic
   units_active ovsdb-server.service ovs-vswitchd.service || return 1
-  external=$(param external_bridge)
-  if [[ -n $external ]]; then
-    nic=$(ovs-vsctl --timeout 10 list-ports "$external" 2>/dev/null | grep -v '^patch-') || true
-    [[ -n $nic && $(ip -oneline link show dev "$nic" 2>/dev/null) == *[\<,]LOWER_UP[,\>]* ]] || {
-      echo "$external: expected its port to the external network with a link, got ${nic:-no port}${nic:+ without one}"
+  for each in $(param providers); do
+    IFS=: read -r network bridge nic <<<"$each"
+    if ! has_port "$bridge" "$(switch_port "$network" "$nic")" || ! is_plugged "$network" "$nic"; then
+      echo "$bridge: expected its port to the $network network with a link, got no port"
       return 1
-    }
-  fi
+    elif ! has_link "$nic"; then
+      echo "$bridge: expected its port to the $network network with a link, got $nic without one"
+      return 1
+    fi
+  done
   units_active ovn-controller.service || return 1
   state=$(timeout 10 ovn-appctl -t ovn-controller connection-status 2>/dev/null) || true
   [[ $state == connected ]] || {
@@ -23,5 +27,5 @@ verify() {
     echo "the tunnels' address $address is not on $(param tunnel_bridge)"
     return 1
   }
-  [[ -z $external ]] || echo gateway
+  [[ $(param gateway) == false ]] || echo gateway
 }

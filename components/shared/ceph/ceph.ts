@@ -47,7 +47,7 @@ export const ceph: Service = {
   ports: [
     tcp(3300, "monitor"),
     tcp(6789, "monitor, for older clients"),
-    tcp(6800, "disks and managers, up to 7300"),
+    { ...tcp(6800, "disks and managers, up to 7568"), last: 7568 },
   ],
   impacts: [
     {
@@ -78,7 +78,9 @@ export const ceph: Service = {
   stages: {
     configure: {
       after: ["ceph-client.configure"],
-      content: ({ host }) => ({ files: { ...cephFiles(), ...scriptFiles(), ...diskFiles(host) } }),
+      content: ({ host }) => ({
+        files: { ...cephFiles(host), ...scriptFiles(), ...diskFiles(host) },
+      }),
     },
     bootstrap: {
       // A monitor waits for a majority of them.
@@ -153,7 +155,7 @@ function diskFiles({ disks }: Pick<Host, "disks">): ServiceFiles {
   return { "/etc/udev/rules.d/90-openstack-ha-ceph.rules": { content: lines(...rules) } };
 }
 
-function cephFiles(): ServiceFiles {
+function cephFiles({ name }: Host): ServiceFiles {
   const all = { mds: "allow *", mgr: "allow *", mon: "allow *", osd: "allow *" };
   const administrator = { "client.admin": entity("ceph-admin", all) };
   return {
@@ -168,6 +170,8 @@ function cephFiles(): ServiceFiles {
         "StartLimitIntervalSec=0",
         "",
         "[Service]",
+        // Ceph would take the system's host name, which may have capitals.
+        `Environment=CEPH_ARGS=--crush-location=root=default,host=${name}`,
         "Restart=always",
         // An OSD that keeps failing has to stay down until Ceph marks it out: 10 minutes, or up to 20 if it was slow before.
         "RestartSteps=4",

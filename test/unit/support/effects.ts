@@ -8,10 +8,11 @@ import type { ResourceState } from "../../../plan/plan";
 import { eventsOf } from "../../../plan/report/events";
 import { type Options, set } from "../../fixtures/config/fixtures";
 import { five } from "./clouds";
+import { byNetwork } from "../../../components/config/layout";
 
 /** Blocks whose options reach more than the files of services. */
 const OTHER_BLOCKS =
-  "backend computeGroups config content hosts lab networks region secretVersions services tls vips".split(
+  "backend computeGroups config content hosts lab networks physicalNetworks providerNetworks region secretVersions services tls vips".split(
     " ",
   );
 
@@ -43,8 +44,7 @@ function states(cloud: Cloud): Map<string, ResourceState> {
   const nic = "eth0";
   const hosts = cloud.hosts.map((host): Host => ({
     ...host,
-    nics: { management: nic, tunnel: nic, storage: nic, external: nic },
-    providerNic: nic,
+    nics: byNetwork(() => nic),
     confinesGuests: true,
     connection: { host: host.name },
     up: [],
