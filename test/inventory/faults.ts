@@ -206,15 +206,9 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   "a source without a package": {
     ...file(
       "cmp2",
-      "/etc/apt/sources.list",
-      "echo >/etc/apt/sources.list\nmv /var/lib/apt/lists /var/lib/apt/lists.kept\nmv /var/lib/dpkg/status /var/lib/dpkg/status.kept\nawk -v RS= -v ORS='\\n\\n' '!/^Package: nova-compute\\n/' /var/lib/dpkg/status.kept >/var/lib/dpkg/status",
+      "/etc/apt/preferences.d/none",
+      "printf 'Package: nova-compute\\nPin: version *\\nPin-Priority: -1\\n' >/etc/apt/preferences.d/none",
     ),
-    undone: (machines) => {
-      machines.run(
-        "cmp2",
-        "mv /etc/apt/sources.list.kept /etc/apt/sources.list\nrm -rf /var/lib/apt/lists\nmv /var/lib/apt/lists.kept /var/lib/apt/lists\nmv /var/lib/dpkg/status.kept /var/lib/dpkg/status",
-      );
-    },
     expect: [/^cmp2 packages its package sources lack nova-compute/],
   },
   "a port that is taken": {
@@ -229,7 +223,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     ...file(
       "ctl1",
       "/var/lib/mysql/grastate.dat",
-      "echo version: 2.1 >/var/lib/mysql/grastate.dat",
+      "mkdir -p /var/lib/mysql\necho version: 2.1 >/var/lib/mysql/grastate.dat",
     ),
     expect: [/^ctl1 leftovers data of galera is in \/var\/lib\/mysql/],
   },
@@ -237,7 +231,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     ...file(
       "ctl1",
       "/etc/corosync/corosync.conf",
-      "printf 'totem {\\n  cluster_name: elsewhere\\n}\\n' >/etc/corosync/corosync.conf",
+      "mkdir -p /etc/corosync\nprintf 'totem {\\n  cluster_name: elsewhere\\n}\\n' >/etc/corosync/corosync.conf",
     ),
     expect: [/^ctl1 leftovers Corosync on it is part of the cluster elsewhere/],
   },
@@ -278,7 +272,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   "no virtualisation": {
     written: { "nova.virtType": "kvm" },
-    expect: [/^cmp1 cpu .*kvm/, /^cmp2 cpu .*kvm/],
+    expect: [/^cmp1 cpu .*kvm/i, /^cmp2 cpu .*kvm/i],
   },
 };
 

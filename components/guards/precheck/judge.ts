@@ -172,7 +172,7 @@ function judgeUnreached(
     sudo: [
       ".ssh.user",
       `${user} can't become root with sudo: ${detail}`,
-      `allow it: ${sudoFix(user)}`,
+      `allow it: ${detail.endsWith("not found") ? "apt-get install sudo && " : ""}${sudoFix(user)}`,
     ],
     bastion: [
       ".ssh.address",
