@@ -25,6 +25,7 @@ import { mariadb } from "./shared/mariadb/mariadb";
 import { memcached } from "./shared/memcached/memcached";
 import { rabbitmq } from "./shared/rabbitmq/rabbitmq";
 import { type Carrier, runsOn } from "./core/runs-on";
+import { cinderBackends } from "./openstack/cinder-backends/cinder-backends";
 
 export { hostsRunning } from "./core/runs-on";
 
@@ -47,6 +48,7 @@ const ALL = {
   "ovn-chassis": ovnChassis,
   neutron,
   cinder,
+  "cinder-backends": cinderBackends,
   barbican,
   heat,
   horizon,
@@ -68,15 +70,19 @@ export function hasCompute(cloud: Pick<Cloud, "hosts">): boolean {
   return hostsWith(cloud, "compute").length > 0;
 }
 
-/** What decides which services a cloud has. */
-type Choice = Pick<Cloud, "hosts" | "services"> & Partial<Pick<Cloud, "instanceHa">>;
+/** A whole cloud, or what decides the packages in a lab's images. */
+type Choice = Cloud | Pick<Cloud, "hosts" | "services">;
 
 /** The services that a cloud has. */
 export function servicesIn(cloud: Choice): readonly Service[] {
   const compute = hasCompute(cloud);
   const left: string[] = optionalServices.filter((name) => !cloud.services.includes(name));
-  if (cloud.instanceHa?.enabled === false) left.push(instanceHa.name);
-  return SERVICES.filter((each) => (compute || !each.needsCompute) && !left.includes(each.name));
+  return SERVICES.filter(
+    ({ name, needsCompute, rare, when }) =>
+      (compute || !needsCompute) &&
+      !left.includes(name) &&
+      ("stack" in cloud ? (when?.(cloud) ?? true) : !rare),
+  );
 }
 
 /** The services that run on a host. */

@@ -2,7 +2,7 @@ import type { HostConfig } from "../../components/config";
 
 /** The option of a host that has to change, and its value. Without a new path, the new disk has the old one. */
 export function diskReplacement(
-  { disks, name, replacedDisks, roles, state }: HostConfig,
+  { disks, name, osds = [], replacedDisks, roles, state }: HostConfig,
   old: string | undefined,
   next = old,
 ): [option: string, value: unknown] {
@@ -14,7 +14,9 @@ export function diskReplacement(
     throw new Error(
       `${name} lists no disk ${old}. Fix: ${disks.length > 0 ? `choose from ${disks.join(", ")}` : "leave out the paths"}`,
     );
-  return next === old
-    ? ["replacedDisks", replacedDisks + 1]
-    : ["disks", disks.map((disk) => (disk === old ? next : disk))];
+  if (next === old) return ["replacedDisks", replacedDisks + 1];
+  const isOsd = (path: string | undefined): boolean => osds.some(({ disk }) => disk === path);
+  return isOsd(old)
+    ? ["osds", osds.map((osd) => (osd.disk === old ? { ...osd, disk: next } : osd))]
+    : ["disks", disks.filter((disk) => !isOsd(disk)).map((disk) => (disk === old ? next : disk))];
 }

@@ -17,6 +17,7 @@ import { options as mariadb } from "../shared/mariadb/options";
 import { options as memcached } from "../shared/memcached/options";
 import { options as rabbitmq } from "../shared/rabbitmq/options";
 import type { ServiceOptions } from "./service-options";
+import { options as cinderBackends } from "../openstack/cinder-backends/options";
 
 /** The options.ts of every service that has one, in the order of components/services.ts. */
 export const SERVICE_OPTIONS = {
@@ -32,6 +33,7 @@ export const SERVICE_OPTIONS = {
   nova,
   neutron,
   cinder,
+  "cinder-backends": cinderBackends,
   barbican,
   heat,
   horizon,

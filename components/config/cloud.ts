@@ -85,6 +85,8 @@ export interface HostConfig {
   readonly providerPorts: Readonly<Record<string, string>>;
   /** Whole disks for the store. None: a file, or what the backend makes. */
   readonly disks: readonly string[];
+  /** Those of its disks that have a class or a database device. */
+  readonly osds?: DeepReadonly<NonNullable<Settings["hosts"][number]["osds"]>>;
 }
 
 /** A machine that carries hosts as virtual machines. */
@@ -142,8 +144,8 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly libvirt: DeepReadonly<Omit<Settings["libvirt"], "hypervisors">> & {
     readonly hypervisors: readonly Hypervisor[];
   };
-  readonly ceph: DeepReadonly<Complete<Settings["ceph"]>>;
-  readonly nova: DeepReadonly<Complete<Settings["nova"]>>;
+  readonly ceph: DeepReadonly<Complete<Settings["ceph"], "deviceClass" | "external">>;
+  readonly nova: DeepReadonly<Complete<Settings["nova"], "reservedHostCpus">>;
   readonly content: DeepReadonly<Complete<Settings["content"]>>;
 }
 
@@ -156,7 +158,9 @@ export interface SecretInputs {
 }
 
 /** What was left out has been filled in. */
-type Complete<T> = { [K in keyof T]-?: Exclude<T[K], undefined> };
+type Complete<T, Except extends keyof T = never> = Pick<T, Except> & {
+  [K in Exclude<keyof T, Except>]-?: Exclude<T[K], undefined>;
+};
 
 type DeepReadonly<T> = T extends object ? { readonly [K in keyof T]: DeepReadonly<T[K]> } : T;
 

@@ -96,6 +96,7 @@ function checkAliases(groups: readonly Group[], report: Report): void {
 const SINGLE: Readonly<Record<string, (group: Group) => unknown>> = {
   cpuModel: ({ cpuModel }) => cpuModel,
   "dedicatedCpus or sharedCpus": ({ dedicatedCpus, sharedCpus }) => dedicatedCpus ?? sharedCpus,
+  disks: ({ disks }) => disks,
   exclusive: ({ exclusive }) => exclusive,
   hugePages: ({ hugePages }) => hugePages,
 };

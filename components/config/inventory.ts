@@ -8,7 +8,7 @@ import { EXTERNAL, ownNetworks, physicalNetworksOn, portsNeeded, type Shape } fr
 /** The rules for existing servers. */
 
 /** Host options that say what is there already. */
-const OF_MACHINES = ["ssh", "bmc", "nics", "providerPorts", "disks"] as const;
+const OF_MACHINES = ["ssh", "bmc", "nics", "providerPorts", "disks", "osds"] as const;
 
 export function checkInventory(candidate: Candidate, report: Report, warn: Report): void {
   const { settings, hosts } = candidate;
@@ -216,21 +216,28 @@ function checkProviderPorts(
   }
 }
 
-function checkDisks({ index, name, roles, disks }: PlacedHost, report: Report): void {
+function checkDisks({ index, name, roles, disks, osds = [] }: PlacedHost, report: Report): void {
   const path = `hosts[${index}].disks`;
-  if (roles.includes("storage") && disks === undefined) {
+  if (roles.includes("storage") && disks === undefined && osds.length === 0) {
     report(
       path,
       "is missing, and the host has the role storage",
       "list whole, empty disks, or set [] for a file of ceph.osdFileGiB",
     );
-  } else if (!roles.includes("storage") && disks?.length) {
+  } else if (!roles.includes("storage") && (disks?.length || osds.length)) {
     report(path, `${name} does not have the role storage`, "remove it, or add the role");
   }
-  disks?.forEach((disk, i) => {
-    if (disks.indexOf(disk) < i) {
-      report(`${path}[${i}]`, `${disk} is listed twice`, "list each disk once");
-    }
+  const all = [
+    ...(disks ?? []).map((disk, i) => [`${path}[${i}]`, disk] as const),
+    ...osds.flatMap((osd, i) =>
+      (["disk", "database"] as const).map(
+        (key) => [`hosts[${index}].osds[${i}].${key}`, osd[key]] as const,
+      ),
+    ),
+  ];
+  all.forEach(([at, disk], i) => {
+    if (disk !== undefined && all.findIndex(([, each]) => each === disk) < i)
+      report(at, `${disk} is listed twice`, "list each disk once");
   });
 }
 

@@ -185,6 +185,7 @@ function complete(
     },
     nova: {
       ...settings.nova,
+      disks: settings.nova.disks ?? (settings.ceph.enabled ? "ceph" : "local"),
       virtType: settings.nova.virtType ?? defaultVirtType(settings),
       reservedHostMemoryMiB: settings.nova.reservedHostMemoryMiB ?? defaultReserve(settings),
     },
@@ -285,7 +286,8 @@ function hostConfig(
     ...(bmc ? { bmc } : {}),
     ports,
     providerPorts: Object.fromEntries(providerPorts),
-    disks: host.disks ?? [],
+    disks: [...(host.disks ?? []), ...(host.osds ?? []).map(({ disk }) => disk)],
+    ...(host.osds ? { osds: host.osds } : {}),
   };
 }
 

@@ -116,3 +116,30 @@ export const addressRange = z
       `${JSON.stringify(input)} is not a network; write its first address and its prefix, such as 203.0.113.0/24 or 2001:db8:1::/64`,
   })
   .meta({ examples: ["203.0.113.0/24"] });
+
+export const oneLine = text(
+  /^(?!.*\$\{secret:)[^\p{Cc}]*$/u,
+  "has a line break, or the name of a secret",
+  "write plain text on one line",
+);
+
+export const optionName = text(
+  /^[a-z][a-z0-9_]*$/i,
+  "is not the name of an option",
+  "use letters, digits and underscores",
+);
+
+/** A section of a service's own configuration file. */
+export const iniOptions = z
+  .record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+  .refine(
+    (all) =>
+      Object.entries(all).every(
+        ([key, value]) =>
+          optionName.safeParse(key).success && oneLine.safeParse(String(value)).success,
+      ),
+    {
+      error:
+        "a configuration file can't hold one of these; use letters, digits and underscores for names, and one line for values",
+    },
+  );

@@ -15,6 +15,7 @@ import {
   addressRange,
   interfaceName,
   pemFile,
+  plainName,
 } from "./primitives";
 import { withPrefix } from "./network";
 import { valueAt } from "./tree";
@@ -172,6 +173,27 @@ const commonNic = nic.omit({ mac: true }).describe("An interface that has this n
 
 const failureDomain = label("failure domain").max(63).toLowerCase();
 
+const stableDisk = text(
+  /^\/dev\/(?!(?:[shv]d[a-z]+|xvd[a-z]+|nvme\d+n|mmcblk\d|dm-\d)[0-9p]*$)[A-Za-z0-9_.:+/-]+$/,
+  "is not a stable path of a disk",
+  "set one that stays the same after a reboot, such as /dev/disk/by-id/nvme-eui.0025385b01404e5a",
+);
+
+const osd = z.strictObject({
+  disk: stableDisk.meta({
+    description: "A whole, empty disk.",
+    examples: ["/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"],
+  }),
+  class: plainName(40)
+    .describe("Its device class. Default: hdd or ssd, as Ceph detects it.")
+    .optional(),
+  database: stableDisk
+    .describe(
+      "An empty partition, logical volume or disk for this OSD's database alone. Default: on the disk.",
+    )
+    .optional(),
+});
+
 const host = z.strictObject({
   name: dnsName
     .refine((name) => !/^\d+\.[\d.]+$/.test(name), {
@@ -266,14 +288,14 @@ const host = z.strictObject({
       examples: [{ trunk: "eno2" }],
     })
     .optional(),
-  disks: z
-    .array(
-      text(
-        /^\/dev\/(?!(?:[shv]d[a-z]+|xvd[a-z]+|nvme\d+n|mmcblk\d|dm-\d)[0-9p]*$)[A-Za-z0-9_.:+/-]+$/,
-        "is not a stable path of a disk",
-        "set one that stays the same after a reboot, such as /dev/disk/by-id/nvme-eui.0025385b01404e5a",
-      ),
+  osds: z
+    .array(osd)
+    .describe(
+      "Like `disks`, for those with a device class or a database device. For backend inventory.",
     )
+    .optional(),
+  disks: z
+    .array(stableDisk)
     .meta({
       description:
         "Whole, empty disks of a storage host, for Ceph OSDs. With an empty list, the OSD uses a file of ceph.osdFileGiB. For backend inventory.",

@@ -57,6 +57,7 @@ export function findSecret(
       return name === entryName;
     }
     const member = name.startsWith(`${entryName}-`) ? name.slice(entryName.length + 1) : "";
+    if (per === "name") return member !== "";
     return per === "host" ? hosts.has(member) : /^[1-9]\d*$/.test(member);
   })?.[1];
 }
@@ -64,7 +65,7 @@ export function findSecret(
 /** The names that `secretVersions` can rotate in a cloud of these hosts. Fernet repositories rotate by a count of their own. */
 export function rotatableNames(hosts: readonly string[]): string[] {
   return Object.entries(secretCatalogue)
-    .filter(([, { fixed, of }]) => !fixed && of === undefined)
+    .filter(([, { fixed, given, of }]) => !fixed && !given && of === undefined)
     .flatMap(([name, { per }]) => {
       if (per === "host") {
         return hosts.map((host) => `${name}-${host}`);
@@ -77,7 +78,7 @@ export function rotatableNames(hosts: readonly string[]): string[] {
 /** The names that `secrets` can set by hand: the passwords. */
 export function overridableNames(hosts: readonly string[]): string[] {
   return Object.entries(secretCatalogue)
-    .filter(([, { kind }]) => kind === "password")
+    .filter(([, { given, kind }]) => kind === "password" && !given)
     .flatMap(([name, { per }]) => (per ? hosts.map((host) => `${name}-${host}`) : [name]));
 }
 

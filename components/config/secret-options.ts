@@ -1,8 +1,9 @@
 import type { Cloud, Names } from "./cloud";
 import { ConfigError, exposed, setSecret } from "./errors";
 import { isSecretOption, secretOptions } from "./schema";
-import { bmcSecret } from "./secret-names";
+import { bmcSecret, isGiven } from "./secret-names";
 import { isMap, type Options, pathsOf } from "./tree";
+import { givenSecrets } from "./given-secrets";
 
 /** Which options a stack has to encrypt, and which it may not. */
 
@@ -48,16 +49,18 @@ export function checkEncryption(names: Names, options: Options): void {
 /** @throws ConfigError naming the passwords that are not ours to make, because the machines have them already. */
 export function refuseMissingPasswords(
   names: Names,
-  cloud: Pick<Cloud, "backend" | "hosts">,
+  cloud: Cloud,
   secrets: Readonly<Record<string, string>> = {},
 ): void {
-  const missing = givenPasswords(cloud).filter((name) => !(name in secrets));
+  const missing = [...givenPasswords(cloud), ...givenSecrets(cloud)].filter(
+    (name) => !(name in secrets),
+  );
   if (missing.length === 0) return;
   throw new ConfigError(
     names,
     missing.map((name) => ({
       path: `secrets.${name}`,
-      what: "is missing, and only you know the password of the BMCs",
+      what: `is missing, and only you know ${isGiven(name) ? "the password of the BMCs" : "it"}`,
       fix: `set it: ${setSecret(names, `secrets.${name}`)}`,
     })),
   );

@@ -15,6 +15,8 @@ import { checkConnections } from "./connections";
 import { mustSurviveLoss } from "./availability";
 import { checkGroups } from "./groups";
 import { checkProviders } from "./providers";
+import { flawOf, givenSecrets } from "./given-secrets";
+import { checkBackends } from "./backends";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -27,8 +29,8 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   const duplicates = checkHosts(candidate, report);
   checkAddresses(candidate, cidrs, duplicates, report);
   checkProviders(candidate, report, warn);
-  checkControllers(candidate, report);
-  checkRoles(candidate, report);
+  checkControllers(candidate, report, warn);
+  checkRoles(candidate, report, warn);
   checkDrained(candidate, report);
   checkAbsent(candidate, report);
   checkInventory(candidate, report, warn);
@@ -36,6 +38,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkFencing(candidate, report);
   checkStore(candidate, report);
   checkPlacement(candidate, report);
+  checkBackends(candidate, report, warn);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
   checkGroups(candidate, report, warn);
   checkConnections(candidate, report, warn);
@@ -99,7 +102,11 @@ function checkHosts(
 const MOST_CONTROLLERS = 15;
 
 /** A majority must be left after the loss of any one controller, and of any one failure domain. */
-function checkControllers({ hosts, allHosts, settings }: Candidate, report: Report): void {
+function checkControllers(
+  { hosts, allHosts, settings }: Candidate,
+  report: Report,
+  warn: Report,
+): void {
   if (!allHosts) {
     return;
   }
@@ -131,7 +138,7 @@ function checkControllers({ hosts, allHosts, settings }: Candidate, report: Repo
     return;
   }
   if (count % 2 === 0) {
-    report(
+    warn(
       "hosts",
       `${count} controllers survive no more failures than ${count - 1}`,
       `use ${count - 1} or ${count + 1}`,
@@ -152,7 +159,7 @@ function checkControllers({ hosts, allHosts, settings }: Candidate, report: Repo
   const most = (count - 1) / 2;
   for (const [domain, members] of domains) {
     if (members.length > most) {
-      report(
+      warn(
         `hosts[${members[most]!.index}].failureDomain`,
         `${members.length} of ${count} controllers are in ${domain}. If it fails, no majority is left`,
         `place at most ${most} in one failure domain. If there is only one, set it for all hosts`,
@@ -168,7 +175,7 @@ function leastHosts(settings: Candidate["settings"], role: keyof typeof LEAST): 
   return mustSurviveLoss(settings) ? LEAST[role] : 1;
 }
 
-function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): void {
+function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report, warn: Report): void {
   if (!allHosts) {
     return;
   }
@@ -188,11 +195,17 @@ function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): v
   }
   for (const role of ["network", "storage"] as const) {
     const least = leastHosts(settings, role);
+    if (role === "storage" && (!settings.ceph?.enabled || settings.ceph.external)) continue;
     if (count(role) < least) {
-      report(
+      // Servers on provider networks need no gateway.
+      const floats =
+        settings.networks?.external ?? settings.providerNetworks?.find(({ external }) => external);
+      if (role === "network" && !floats) continue;
+      const note = role === "network" && count(role) > 0 ? warn : report;
+      note(
         "hosts",
-        `expected ${least} or more hosts with the role ${role}, got ${count(role)}`,
-        `give it to ${least === 1 ? "a host" : `${least} hosts`}. Controllers can have it, too`,
+        `expected ${least} or more hosts with the role ${role}, got ${count(role)}${note === warn ? ". If it fails, floating IPs stop" : ""}`,
+        `give it to ${least === 1 ? "a host" : `${least} hosts`}. Controllers can have it, too${role === "storage" && count(role) === 0 ? ". Or set ceph.external, or ceph.enabled to false" : ""}`,
       );
     }
   }
@@ -202,7 +215,7 @@ function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report): v
 function checkDrained({ hosts, allHosts }: Candidate, report: Report): void {
   for (const { index, name, roles, state } of hosts) {
     const others = roles.filter((role) => !isRemovable({ roles: [role] }));
-    if (state === "drained" && others.length > 0) {
+    if (state === "drained" && others.length > 0 && !roles.includes("compute")) {
       report(
         `hosts[${index}].state`,
         `${name} has the role ${others.join(" and ")}, and only compute and storage hosts can be drained`,
@@ -325,7 +338,8 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
   // Also of hosts that have a mistake.
   const names = marks.flatMap(({ name }) => name ?? []);
   const hostNames = new Set(names);
-  const rotatable = rotatableNames(names);
+  const given = givenSecrets(settings);
+  const rotatable = [...rotatableNames(names), ...given];
   for (const name of Object.keys(secretVersions).sort()) {
     if (`secretVersions.${name}` in FORMER) continue;
     if (name === "keystone-fernet") {
@@ -351,6 +365,12 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
 
   const holders = new Map<string, string>();
   for (const [name, value] of Object.entries(secrets).sort(([a], [b]) => (a < b ? -1 : 1))) {
+    // It may be set before the option that needs it.
+    if (given.includes(name) || findSecret(name, hostNames)?.given) {
+      const flaw = flawOf(name, value);
+      if (flaw) report(`secrets.${name}`, ...flaw);
+      continue;
+    }
     const holder = holders.get(value);
     if (holder !== undefined) {
       report(
@@ -372,7 +392,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
       report(
         `secrets.${name}`,
         "there is no such password",
-        chooseAmong(name, overridableNames(names)),
+        chooseAmong(name, [...overridableNames(names), ...given]),
       );
     } else if (settings.backend === "inventory" && isGiven(name)) {
       // ipmitool reads it from a file, and IPMI 2.0 knows 20 bytes.

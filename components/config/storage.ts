@@ -8,7 +8,7 @@ export function checkPlacement(
   const all = hosts.filter(({ roles }) => roles.includes("storage"));
   // Other rules report too few hosts, and a drained host with other roles.
   if (!ceph || !allHosts || all.length < ceph.replicas) return;
-  const drained = all.filter(({ roles, state }) => state === "drained" && isRemovable({ roles }));
+  const drained = all.filter(isLeaving);
   const left = all.filter((host) => !drained.includes(host));
   const active = left.filter(({ state }) => state !== "absent").length;
   // With fewer than three hosts, one monitor would be left.
@@ -32,4 +32,12 @@ export function checkPlacement(
 /** Whether other hosts can take over all that this one does. */
 export function isRemovable({ roles }: { readonly roles: readonly string[] }): boolean {
   return roles.every((role) => role === "compute" || role === "storage");
+}
+
+/** A drained controller or network host gives up only its servers. */
+export function isLeaving(host: {
+  readonly roles: readonly string[];
+  readonly state?: string;
+}): boolean {
+  return host.state === "drained" && isRemovable(host);
 }

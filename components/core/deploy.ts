@@ -156,6 +156,7 @@ export class Deployment {
   }
 
   private create(entry: Service, stage: Stage): ReadonlyMap<string, Step> {
+    if (!servicesIn(this.context.cloud).includes(entry)) return new Map();
     const plan = planOf(entry, stage);
     // An absent host counts as a member, and gets no steps.
     const hosts = presentHosts(hostsRunning(this.context, entry));
@@ -299,7 +300,7 @@ function rendered(files: ServiceFiles, cloud: Cloud, host: Host): Files {
     Object.entries(files).map(([path, { content, options, ...file }]) => {
       if (typeof content === "string") return [path, { ...file, content }];
       const own = operatorOptions(cloud, host, path);
-      const checked = own.length > 0 && options ? { validate: osloValidator(options) } : {};
+      const checked = own.length > 0 && options ? { validate: osloValidator(options, cloud) } : {};
       return [path, { ...file, ...checked, content: ini(merged([content, ...own])) }];
     }),
   );

@@ -22,11 +22,14 @@ export function operatorOptions(
 }
 
 /** The command by which a service says whether it knows all options of a file. */
-export function osloValidator({ namespaces, unlisted = [] }: OsloOptions): readonly string[] {
+export function osloValidator(
+  { named, namespaces, unlisted = [] }: OsloOptions,
+  cloud: Cloud,
+): readonly string[] {
   return [
     ...["oslo-config-validator", "--input-file", "{}"],
     ...[...COMMON_NAMESPACES, ...namespaces].flatMap((name) => ["--namespace", name]),
-    ...unlisted.flatMap((section) => ["--exclude-group", section]),
+    ...[...unlisted, ...(named?.(cloud) ?? [])].flatMap((section) => ["--exclude-group", section]),
   ];
 }
 

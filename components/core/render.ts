@@ -100,3 +100,24 @@ export function uuidFor(cloud: Pick<Cloud, "stack">, what: string): string {
     hex.slice(20, 32),
   ].join("-");
 }
+
+/** Any text as one value in a file of this kind. */
+export const QUOTED = {
+  // Apache has no escape for ${NAME}, so the two are kept apart by a variable that is empty.
+  apache: (text: string): string =>
+    `"${text.replace(/["\\]/g, "\\$&").replaceAll("${", () => "$${NOTHING}{")}"`,
+  // oslo.config removes the outer quotes, and would replace $NAME.
+  oslo: (text: string): string => `"${text.replace(/\$/g, "\\$")}"`,
+};
+
+/** Options whose texts an operator wrote. */
+export function osloValues(
+  options: Readonly<Record<string, string | number | boolean>>,
+): IniSections[string] {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [
+      name,
+      typeof value === "string" ? QUOTED.oslo(value) : value,
+    ]),
+  );
+}

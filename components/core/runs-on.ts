@@ -1,6 +1,7 @@
 import type { HostConfig, Role } from "../config";
 import { once } from "../config/once";
 import type { Service } from "./service";
+import { isLeaving } from "../config/storage";
 
 /** Which hosts run a service. A service's definition may import this, but not the list of all services. */
 
@@ -26,7 +27,5 @@ export function runsOn(
   host: Carrier,
   { stoppedByDrain, roles }: Pick<Service, "stoppedByDrain" | "roles">,
 ): boolean {
-  return (
-    host.roles.some((role) => roles.includes(role)) && !(stoppedByDrain && host.state === "drained")
-  );
+  return host.roles.some((role) => roles.includes(role)) && !(stoppedByDrain && isLeaving(host));
 }

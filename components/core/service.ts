@@ -1,5 +1,5 @@
 import type { ServiceName } from "../services";
-import type { Cloud, Role } from "../config";
+import type { Cloud, HostConfig, Role } from "../config";
 import type { Check, FileSpec, Stage, StepContent } from "./document";
 import type { Host } from "../hosts/host";
 import type { IniSections } from "./render";
@@ -92,7 +92,7 @@ export interface Watched {
   /** Makes an idle daemon use CPU time. Unlike with `command`, a busy one never has to answer. */
   readonly wake?: readonly string[];
   /** Without what this command asks, the daemon is of no use, and other hosts should do its work. */
-  readonly needs?: readonly string[];
+  readonly needs?: (cloud: Cloud) => readonly string[];
   /** The daemon is killed at once if this command succeeds. */
   readonly kill_if?: readonly string[];
   /** The same daemon on other hosts. If none of them answers either, it isn't restarted. */
@@ -124,6 +124,8 @@ export interface OsloOptions {
   readonly namespaces: readonly string[];
   /** Sections with options that the service doesn't list, because a plugin reads them. Often that is an `accountSection`. */
   readonly unlisted?: readonly string[];
+  /** More of them, whose names the stack chooses. */
+  readonly named?: (cloud: Cloud) => readonly string[];
 }
 export type ServiceFiles = Readonly<Record<string, ServiceFile>>;
 
@@ -157,7 +159,11 @@ export interface Service {
   readonly stoppedByDrain?: boolean;
   /** Only in a cloud with compute hosts. Controllers alone are an identity service, and a valid cloud. */
   readonly needsCompute?: boolean;
-  readonly mode: "active/active" | "per host";
+  /** Few clouds have it, so the images of a lab lack its packages. */
+  readonly rare?: true;
+  /** Only in a cloud with these options. */
+  readonly when?: (cloud: Cloud) => boolean;
+  readonly mode: "active/active" | "active/passive" | "per host";
   /** What starts, watches and restarts it, if it runs. */
   readonly manager?: "systemd" | "Pacemaker";
   /** Why this mode and this manager. */
@@ -171,6 +177,11 @@ export interface Service {
    * figures of optional services, are estimates.
    */
   readonly memoryMiB: number;
+  /** What servers (VMs) on its host have to leave to it under load. Default: `memoryMiB`, and no processor. */
+  readonly reserve?: (
+    cloud: Cloud,
+    host: HostConfig,
+  ) => { readonly memoryMiB: number; readonly cpus: number };
   /** What `./cloud verify` has to know of it. */
   readonly tempest?: Tempest | undefined;
   readonly packages: readonly string[];
@@ -196,16 +207,18 @@ export interface Service {
    * when they serve requests, so an API waits only until those listed here are in Keystone's catalogue.
    */
   readonly needs?: readonly ServiceName[];
-  /** Packages that depend on the cloud's other services. */
-  readonly extraPackages?: (target: Pick<Target, "services">) => readonly string[];
+  /** Packages that depend on the cloud's options or other services. A lab's image is for any options. */
+  readonly extraPackages?: (target: Installed) => readonly string[];
   /** Its stages after `install`, in the order in which they run. */
   readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
 }
 
+type Installed = Pick<Target, "services"> & Partial<Pick<Target, "cloud">>;
+
 /** Content of an install step; the lab bakes its images with the same. */
 export function installContent(
   { disabled = [], extraPackages, masked = [], packages, units = [] }: Service,
-  target: Pick<Target, "services">,
+  target: Installed,
 ): StepContent {
   const all = [...packages, ...(extraPackages?.(target) ?? [])];
   return {

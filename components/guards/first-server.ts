@@ -7,6 +7,7 @@ import type { OpenStack } from "../access/openstack";
 import { cloudFolder } from "../core/paths";
 import { onHost } from "../access/ssh";
 import { hasExternal } from "../config/layout";
+import { volumeTypes } from "../config/backends";
 
 /**
  * Boot two servers, reach them by ping and ssh at their floating addresses, write to a volume in the first, read it in the
@@ -47,7 +48,7 @@ export async function firstServers(
     const [one, two] = await Promise.all([guests.boot("one"), guests.boot("two")]);
     say(`two servers run, at ${one.floating} and ${two.floating}`);
     const [volume, answers] = await Promise.all([
-      guests.volume("volume"),
+      volumeTypes(cloud).length > 0 ? guests.volume("volume") : undefined,
       Promise.allSettled([one, two].map((each) => guests.reached(each))),
     ]);
     const failed = answers.flatMap((answer) =>
@@ -62,6 +63,7 @@ export async function firstServers(
       );
     }
     say("both answer ping and ssh from outside");
+    if (volume === undefined) return;
     const text = `written by ${one.name} at ${new Date(started).toISOString()}`;
     const disk = await guests.attach(one, volume);
     await guests.ssh(

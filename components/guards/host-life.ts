@@ -1,7 +1,7 @@
 import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
-import { isRemovable } from "../config/storage";
+import { isRemovable, isLeaving } from "../config/storage";
 import { onHost, isLost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../core/text";
@@ -82,13 +82,13 @@ export function hostLife(
       ...(host.roles.includes("compute")
         ? [`its servers (VMs) move to ${others(host, "compute")}`]
         : []),
-      ...(host.roles.includes("storage")
+      ...(host.roles.includes("storage") && isRemovable(host)
         ? [`Ceph moves its data to ${others(host, "storage")}`]
         : []),
     ];
     lines.push(
       host.state === "drained"
-        ? `${host.name} will be drained: ${moves.join(", ")}, then its services stop`
+        ? `${host.name} will be drained: ${moves.join(", ")}, then ${isRemovable(host) ? "its services stop" : "nova-compute stops"}`
         : host.state === "absent"
           ? `${host.name} is absent: it is left out until it is back`
           : `${host.name} will be in service again`,
@@ -140,7 +140,7 @@ export function hostLife(
       );
   }
   for (const host of removed) {
-    if (host.state === "drained") {
+    if (isLeaving(host)) {
       lines.push(`${host.name} is removed`);
       continue;
     }

@@ -26,6 +26,7 @@ import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
 import { growthRefusals, stillHasDatabases } from "./one-controller";
 import { isOnlyController } from "../config/availability";
+import { layoutRefusals } from "./layout";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -54,6 +55,7 @@ export class Guards {
     refuse([
       ...life.refusals,
       ...growthRefusals(cloud, this.state),
+      ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
     ]);
     for (const line of life.lines) void pulumi.log.info(line);

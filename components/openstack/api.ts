@@ -59,7 +59,11 @@ interface ApiServiceArgs {
   /** More configuration files that its programs are started with. */
   readonly moreConf?: Readonly<Record<string, (cloud: Cloud) => IniSections>>;
   /** Other files that its programs read. */
-  readonly files?: ServiceFiles;
+  readonly files?: (cloud: Cloud) => ServiceFiles;
+  /** Their paths, as in `Impact`. */
+  readonly paths?: readonly string[];
+  /** Those of its `daemons` that have no work in this cloud. */
+  readonly idle?: (cloud: Cloud) => readonly string[];
   readonly directories?: StepContent["directories"];
   /** Commands that create or upgrade its database's schema. */
   readonly schema?: readonly string[];
@@ -90,7 +94,7 @@ export function apiService(args: ApiServiceArgs): Service {
     Object.entries(args.environment?.(cloud) ?? {}).map((pair) => `Environment=${pair.join("=")}`);
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
-    ...args.files,
+    ...args.files?.(cloud),
     [conf]: {
       content: args.conf(cloud, host),
       mode: "0640",
@@ -129,7 +133,7 @@ export function apiService(args: ApiServiceArgs): Service {
     apis.map(({ port, check: path = HEALTHCHECK }) => hostUrl(address, port, path));
   const check: Check = (cloud, host) => ({
     params: {
-      units,
+      units: units.filter((unit) => !args.idle?.(cloud).includes(unit.replace(".service", ""))),
       urls: urlsAt(host.addresses.management),
       ...args.check?.(cloud),
     },
@@ -147,6 +151,11 @@ export function apiService(args: ApiServiceArgs): Service {
     whenItDies: args.whenItDies,
     health: args.health,
     memoryMiB: args.memoryMiB,
+    // Measured with two processes.
+    reserve: ({ workers }) => ({
+      memoryMiB: args.memoryMiB * Math.max(1, workers.apiProcesses / 2),
+      cpus: 0.125,
+    }),
     tempest: args.tempest,
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
@@ -163,7 +172,7 @@ export function apiService(args: ApiServiceArgs): Service {
     impacts: [
       {
         files: [
-          ...Object.keys(args.files ?? {}),
+          ...(args.paths ?? []),
           conf,
           ...Object.keys(moreConf),
           ...programs.map(({ ini }) => ini),

@@ -8,13 +8,13 @@ import type { Cloud } from "../config";
 import type { Context } from "../core/deploy";
 import { sortedJson } from "../core/document";
 import { SUITE } from "../hosts/created";
-import { BACKEND } from "./cinder/cinder";
 import { formerTestImages } from "./former-image";
 import { novaProperties } from "./nova/groups";
 import { apiOptions } from "./registration";
 import { scriptCommand, scriptPath } from "../core/paths";
 import { inDatabases } from "./databases";
 import { EXTERNAL, hasExternal } from "../config/layout";
+import { volumeTypes } from "../config/backends";
 
 /** Where the test image is built. */
 const GUEST = scriptPath("guest");
@@ -42,7 +42,12 @@ export class Content extends pulumi.ComponentResource {
     const flavors = this.flavors(cloud, options);
     const subnets = hasExternal(cloud) ? [this.externalNetwork(cloud, options)] : [];
     this.externalNetworkId = subnets[0]?.networkId;
-    this.ids = [...images, ...flavors, ...subnets, this.volumeType(options)].map(({ id }) => id);
+    this.ids = [
+      ...images,
+      ...flavors,
+      ...subnets,
+      ...volumeTypes(cloud).map((name) => this.volumeType(name, options)),
+    ].map(({ id }) => id);
     this.demo(context, options);
     this.registerOutputs({});
   }
@@ -125,10 +130,10 @@ export class Content extends pulumi.ComponentResource {
     );
   }
 
-  private volumeType(options: pulumi.CustomResourceOptions): pulumi.CustomResource {
+  private volumeType(name: string, options: pulumi.CustomResourceOptions): pulumi.CustomResource {
     return new openstack.blockstorage.VolumeTypeV3(
-      "content-volume-type-ceph",
-      { name: BACKEND, extraSpecs: { volume_backend_name: BACKEND }, isPublic: true },
+      `content-volume-type-${name}`,
+      { name, extraSpecs: { volume_backend_name: name }, isPublic: true },
       options,
     );
   }
@@ -161,6 +166,7 @@ export class Content extends pulumi.ComponentResource {
       },
       options,
     );
+    if (volumeTypes(cloud).length === 0) return;
     new openstack.blockstorage.QuoteSetV3(
       "content-quota-volume",
       // What is left out would be none at all.

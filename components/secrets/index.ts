@@ -5,6 +5,8 @@ import { findSecret, secretCatalogue } from "../config/secret-names";
 import type { SecretEntry } from "../config/service-options";
 import { type DerivationKey, deriveText, sshKeyPair } from "./encodings";
 import { credentialRepository, fernetRepository } from "./repositories";
+import { QUOTED } from "../core/render";
+import { givenSecrets } from "../config/given-secrets";
 
 export * from "./encodings";
 export * from "./repositories";
@@ -17,7 +19,8 @@ export * from "./repositories";
  */
 
 /** The part of a cloud that its secrets depend on. */
-type SecretsOf = Pick<Cloud, "stack" | "hosts" | "keystone" | "secretVersions">;
+type SecretsOf = Pick<Cloud, "stack" | "hosts" | "keystone" | "secretVersions"> &
+  Parameters<typeof givenSecrets>[0];
 
 /** The secrets of one cloud. Every value is a secret output; names and versions are plain. */
 export class Secrets {
@@ -60,6 +63,7 @@ export class Secrets {
         return pulumi.secret(this.publicKey(pairOf(name, entry.of)));
       }
       const override = this.inputs.overrides[name];
+      if (override && entry.given) return override.apply(QUOTED[entry.given]);
       return override ?? this.derive(name, (key) => deriveText(key, entry));
     });
   }
@@ -83,11 +87,12 @@ export class Secrets {
   names(): readonly string[] {
     const keys = [...fernetRepository(this.cloud), ...credentialRepository(this.cloud)];
     return Object.entries(secretCatalogue)
-      .filter(([, { per }]) => per !== "rotation")
+      .filter(([, { given, per }]) => per !== "rotation" && !given)
       .flatMap(([name, { per }]) =>
         per === "host" ? this.members(name).map((host) => `${name}-${host.name}`) : [name],
       )
       .concat(keys.map(({ secret }) => secret))
+      .concat(givenSecrets(this.cloud).filter((name) => this.entry(name).given))
       .sort();
   }
 

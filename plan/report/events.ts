@@ -188,7 +188,7 @@ const DRAINED: Effect = {
   what: "the host",
   how: "is drained",
   notice:
-    "running servers move to other hosts without a stop, and stopped ones too; then nova-compute, OVN's controller and the metadata agent stop there",
+    "running servers move to other hosts without a stop, and stopped ones too; then the services that only servers need stop there",
 };
 
 const EMPTIED: Effect = {

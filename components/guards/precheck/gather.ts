@@ -110,7 +110,10 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
   const bmcs = host.roles.includes("controller")
     ? cloud.hosts.flatMap(({ bmc }) => bmc?.address ?? [])
     : [];
-  const packages = servicesOf(cloud, host).flatMap((entry) => entry.packages);
+  const packages = servicesOf(cloud, host).flatMap((entry) => [
+    ...entry.packages,
+    ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
+  ]);
   if (needsWatchdog(cloud, host)) packages.push("sbd");
   return [
     array("PEERS", peers),
@@ -119,7 +122,7 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
       "NAMES",
       bmcs.filter((address) => !isIPv4(address)),
     ),
-    array("DISKS", host.disks),
+    array("DISKS", [...host.disks, ...(host.osds ?? []).flatMap(({ database }) => database ?? [])]),
     array("PACKAGES", [...new Set(packages)].sort()),
     "",
   ].join("\n");

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { hasCompute, servicesOf } from "../../services";
+import { hasCompute, servicesOf, servicesIn } from "../../services";
 import { leastMemoryMiB } from "../../hosts/memory";
 import { uuidFor } from "../../core/render";
 import { portsNeeded, ownNetworks } from "../../config/layout";
@@ -19,6 +19,7 @@ import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
 import { needsWatchdog } from "../../config/fencing";
 import { judgeOperators, judgeProviders } from "./providers";
+import { reserved } from "../../openstack/nova-compute/reserve";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -220,6 +221,18 @@ function judgeSystem(cloud: Cloud, { host, facts, at }: Known): void {
       `it has ${facts.memoryMiB} MiB, but needs ${least} for ${host.roles.join(", ")}`,
       "add memory, or give the host fewer roles",
     );
+  } else if (host.roles.includes("compute")) {
+    const { cpus, memoryMiB } = reserved(cloud, host, servicesIn(cloud));
+    if (facts.memoryMiB <= memoryMiB)
+      at("memory", ".roles")(
+        `it has ${facts.memoryMiB} MiB, and keeps ${memoryMiB} for itself: none are left for servers`,
+        "add memory, give the host fewer roles, or lower nova.reservedHostMemoryMiB",
+      );
+    if (facts.processors && facts.processors <= cpus)
+      at("cpu", "nova.reservedHostCpus")(
+        `it has ${facts.processors} processors, and keeps ${cpus} for itself: none are left for servers`,
+        `set it to ${facts.processors - 1} or less`,
+      );
   }
   if (host.roles.includes("compute") && cloud.nova.virtType === "kvm") {
     if (!facts.virtualisation) {
@@ -255,8 +268,10 @@ function judgeStorage(cloud: Cloud, { host, facts, deployed, at }: Known): void 
     );
   }
   const seen = new Map<string, string>();
-  host.disks.forEach((path, i) => {
-    const add = at("disk", `.disks[${i}]`);
+  const { disks, osds = [] } = host;
+  [...disks, ...osds.flatMap(({ database }) => database ?? [])].forEach((path, i) => {
+    const osd = osds.findIndex(({ database, disk }) => path === disk || path === database);
+    const add = at("disk", osd < 0 ? `.disks[${i}]` : `.osds[${osd}]`);
     const disk = facts.disks.find((each) => each.path === path);
     if (disk?.device === undefined) {
       add(`there is no disk ${path}`, "choose one from `ls -l /dev/disk/by-id`");
@@ -267,7 +282,9 @@ function judgeStorage(cloud: Cloud, { host, facts, deployed, at }: Known): void 
     if (twin !== undefined) {
       add(`${path} and ${twin} are one disk, ${disk.device}`, "list each disk once");
     }
-    judgeDisk(disk, uuidFor(cloud, "ceph"), deployed, add);
+    if (i < disks.length) judgeDisk(disk, uuidFor(cloud, "ceph"), deployed, add);
+    else if (disk.content.some((each) => each !== "ceph_bluestore"))
+      add(`${path} is not empty: ${disk.content.join(", ")}`, "choose another");
   });
 }
 
@@ -444,10 +461,13 @@ function judgeLeftovers(cloud: Cloud, { facts, deployed, at }: Known): void {
     add(`Corosync on it is part of the cluster ${facts.corosync}`, wipe);
   }
   if (deployed) return;
-  if (facts.ceph !== undefined) {
+  // An existing cluster may run on the cloud's hosts.
+  const isGuest = cloud.ceph.external !== undefined;
+  if (facts.ceph !== undefined && !isGuest) {
     add(`it is part of the Ceph cluster ${facts.ceph}`, wipe);
   }
   for (const { what, path } of facts.leftovers) {
+    if (what === "ceph" && isGuest) continue;
     add(`data of ${what} is in ${path}`, wipe);
   }
 }
@@ -465,7 +485,10 @@ function judgeSource(cloud: Cloud, { host, facts, at }: Known): void {
     );
   }
   const missing = servicesOf(cloud, host)
-    .flatMap((entry) => entry.packages)
+    .flatMap((entry) => [
+      ...entry.packages,
+      ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
+    ])
     .concat(needsWatchdog(cloud, host) ? "sbd" : [])
     .filter((name) => !facts.packages.includes(name));
   const names = [...new Set(missing)].sort();

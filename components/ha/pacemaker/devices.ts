@@ -42,9 +42,11 @@ function silentDevice(cloud: Cloud, controllers: readonly Host[]): string {
     ({ addresses: { api, management, storage }, fencing, name }) =>
       `${name}:${[...new Set([management, storage, api, fencing!.address])].join(",")}`,
   );
+  const computes = controllers.filter(({ roles }) => roles.includes("compute"));
   return stonith(cloud, SILENT, path.basename(SILENT_AGENT), {
     pcmk_host_map: addresses.join(";"),
     seconds: cloud.fencing.silenceSeconds,
+    ...(computes.length > 0 && { with_servers: computes.map(({ name }) => name).join() }),
   });
 }
 

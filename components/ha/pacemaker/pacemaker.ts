@@ -25,6 +25,7 @@ import {
   topologyXml,
 } from "./devices";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
+import { backendConstraints, backendResources } from "../../openstack/cinder-backends/resource";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -261,6 +262,7 @@ ${primitive(
 )}
   </clone>`,
     galera(cloud),
+    ...backendResources(cloud),
   ]);
 }
 
@@ -395,6 +397,7 @@ function constraintsXml(cloud: Cloud): string {
         `  <rsc_location id="fence-${host.name}-elsewhere" rsc="fence-${host.name}" node="${host.name}" score="-INFINITY"/>`,
     ),
     galeraMembersOnly(cloud),
+    ...backendConstraints(cloud),
     ...vips.map(
       (vip) =>
         `  <rsc_colocation id="vip-${vip}-with-haproxy" rsc="vip-${vip}" with-rsc="haproxy-clone" score="INFINITY"/>`,

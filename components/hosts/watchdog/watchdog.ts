@@ -72,7 +72,7 @@ export const watchdog: Service = {
 };
 
 /** The daemons of a host. */
-function watched({ cloud, host, services }: Target): Record<string, Watched> {
+function watched({ cloud, host, services }: Target): Record<string, object> {
   const { factor, leastSeconds } = timeoutsOf(cloud).watchdog;
   const limit = (seconds: number): number =>
     cloud.timeFactor * Math.max(leastSeconds, factor * seconds);
@@ -106,7 +106,7 @@ function watched({ cloud, host, services }: Target): Record<string, Watched> {
       const turn = inTurn ? peers.findIndex(({ name }) => name === host.name) % 3 : 0;
       return all.map(([name, how]) => [
         name,
-        { ...how, seconds: limit(how.seconds + turn * TURN) },
+        { ...how, needs: how.needs?.(cloud), seconds: limit(how.seconds + turn * TURN) },
       ]);
     }),
   );

@@ -5,6 +5,7 @@ import { CINDER_PORT } from "../cinder/cinder";
 import { authtokenSection, databaseSection, keystoneUrl } from "../oslo";
 import { vipUrl } from "../../core/url";
 import { tempest } from "./tempest";
+import { volumeTypes } from "../../config/backends";
 
 const service = apiService({
   name: "barbican",
@@ -45,14 +46,17 @@ export const barbican: Service = {
     ...service.stages,
     verify: {
       afterAll: ["cinder.start"],
-      content: ({ cloud }) => ({
-        params: {
-          identity: keystoneUrl(cloud, "internal"),
-          volumes: `${vipUrl(cloud, "internal", CINDER_PORT)}/v3`,
-        },
-        secrets: ["barbican"],
-        script: "barbican/volume-type.sh",
-      }),
+      content: ({ cloud }) =>
+        volumeTypes(cloud).length === 0
+          ? {}
+          : {
+              params: {
+                identity: keystoneUrl(cloud, "internal"),
+                volumes: `${vipUrl(cloud, "internal", CINDER_PORT)}/v3`,
+              },
+              secrets: ["barbican"],
+              script: "barbican/volume-type.sh",
+            },
     },
   },
 };

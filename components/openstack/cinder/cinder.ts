@@ -1,4 +1,4 @@
-import { lines, secret, uuidFor } from "../../core/render";
+import { lines, secret, uuidFor, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
@@ -14,12 +14,13 @@ import {
 } from "../oslo";
 import { url } from "../../core/url";
 import { tempest } from "./tempest";
+import { clusterOf } from "../../shared/ceph-client/cluster";
+import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
+import type { Cloud } from "../../config";
 
 export const CINDER_PORT = 8776;
-/** The backend, and the volume type that stands for it. */
-export const BACKEND = "ceph";
 
-const POOL = "volumes";
+const WITH_CEPH = "/etc/systemd/system/cinder-volume.service.d/ceph.conf";
 
 const api = apiService({
   name: "cinder",
@@ -46,37 +47,35 @@ const api = apiService({
     notice: "a volume that is created or moved at that moment may end in an error",
     apiCallsMayFail: true,
   },
-  files: {
-    ...keyringFile("cinder", "cinder"),
-    "/etc/systemd/system/cinder-volume.service.d/ceph.conf": {
-      content: lines("[Service]", startWithCeph(POOL)),
-    },
-  },
+  files: (cloud) =>
+    cloud.ceph.enabled
+      ? {
+          ...keyringFile(cloud, "cinder", "cinder"),
+          [WITH_CEPH]: { content: lines("[Service]", startWithCeph(cloud, "volumes")) },
+        }
+      : {},
+  paths: ["/etc/ceph/ceph.client.cinder.keyring", WITH_CEPH],
+  idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
   directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
-  check: () => ({ backend: BACKEND }),
+  check: (cloud) => ({ backends: cephBackends(cloud) }),
   schema: ["cinder-manage db sync"],
-  options: { namespaces: ["cinder"], unlisted: ["nova", "service_user", BACKEND] },
+  options: { namespaces: ["cinder"], unlisted: ["nova", "service_user"], named: cephBackends },
   conf: (cloud, host) => ({
     ...keyManagerSections(cloud),
     DEFAULT: {
       // All volume services under one name: each may work on every volume.
       cluster: BACKEND,
-      enabled_backends: BACKEND,
+      // Without a type, a volume would go to any backend.
+      ...(cloud.content.enabled &&
+        volumeTypes(cloud).length > 1 && { default_volume_type: volumeTypes(cloud)[0]! }),
+      enabled_backends: cephBackends(cloud).join(),
       glance_catalog_info: "image:glance:internalURL",
       host: host.name,
       my_ip: host.addresses.management,
       transport_url: transportUrl(cloud),
       ...callTimeout(cloud),
     },
-    [BACKEND]: {
-      rbd_ceph_conf: "/etc/ceph/ceph.conf",
-      rbd_pool: POOL,
-      rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
-      rbd_user: "cinder",
-      report_discard_supported: true,
-      volume_backend_name: BACKEND,
-      volume_driver: "cinder.volume.drivers.rbd.RBDDriver",
-    },
+    ...cephSections(cloud),
     // Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes.
     coordination: {
       backend_url: url("mysql", `cinder:${secret("cinder-db")}@${cloud.vips.internal}`, "/cinder"),
@@ -98,5 +97,26 @@ const api = apiService({
  */
 export const cinder: Service = {
   ...api,
-  watched: { "cinder-volume.service": { seconds: 60, needs: listPool(POOL) } },
+  when: (cloud) => volumeTypes(cloud).length > 0,
+  watched: {
+    "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },
+  },
 };
+
+function cephSections(cloud: Cloud): IniSections {
+  const { conf, pools, tiers, users } = clusterOf(cloud);
+  return Object.fromEntries(
+    cephBackends(cloud).map((name) => [
+      name,
+      {
+        rbd_ceph_conf: conf,
+        rbd_pool: tiers.find((tier) => tier.name === name)?.pool ?? pools.volumes,
+        rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
+        rbd_user: users.cinder,
+        report_discard_supported: true,
+        volume_backend_name: name,
+        volume_driver: "cinder.volume.drivers.rbd.RBDDriver",
+      },
+    ]),
+  );
+}

@@ -2,5 +2,8 @@ import { account, type ServiceOptions } from "../../config/service-options";
 
 export const options = {
   secrets: account("cinder", "Cinder"),
-  connections: ({ api, daemon }) => api + 2 * daemon,
+  connections: (
+    { api, daemon },
+    { ceph, volumeBackends }: { ceph: { tiers: unknown[] }; volumeBackends: unknown[] },
+  ) => api + (2 + ceph.tiers.length + volumeBackends.length) * daemon,
 } satisfies ServiceOptions;

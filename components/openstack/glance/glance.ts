@@ -1,12 +1,19 @@
-import type { Service } from "../../core/service";
+import type { Service, ServiceFiles, StagePlan } from "../../core/service";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import { authtokenSection, cacheSection, databaseSection } from "../oslo";
 import { tempest } from "./tempest";
+import { clusterOf } from "../../shared/ceph-client/cluster";
+import { type IniSections, lines } from "../../core/render";
+import type { Cloud } from "../../config";
+import { hostsWith, presentHosts } from "../../config";
+import { TURN_SECONDS } from "../../core/document";
 
 const PORT = 9292;
 
-export const glance: Service = apiService({
+const MOUNTED = "/etc/systemd/system/glance-api.service.d/folder.conf";
+
+const api = apiService({
   name: "glance",
   why: "stateless: images are in Ceph, their metadata in the database",
   whenItDies: "HAProxy uses the others. An upload through it fails",
@@ -32,40 +39,84 @@ export const glance: Service = apiService({
     apiCallsMayFail: true,
   },
   file: "/etc/glance/glance-api.conf",
-  files: keyringFile("glance", "glance"),
+  files: (cloud) => ({ ...keyringFile(cloud, "glance", "glance"), ...folderFiles(cloud) }),
+  paths: ["/etc/ceph/ceph.client.glance.keyring"],
   // Metadata definitions that are there stay as they are.
   schema: ["glance-manage db_sync", "glance-manage db_load_metadefs"],
   options: {
     namespaces: ["glance.api"],
     unlisted: ["glance_store", "os_glance_staging_store", "os_glance_tasks_store", "rbd"],
+    named: ({ ceph }) => (ceph.enabled ? [] : ["file"]),
   },
   conf: (cloud, { addresses: { management } }) => ({
     DEFAULT: {
       bind_host: management,
       bind_port: PORT,
-      enabled_backends: "rbd:rbd",
+      enabled_backends: `${store(cloud)}:${store(cloud)}`,
       // By web-download, users could have Glance fetch pages of the management network, and by glance-direct fill the controllers' disks.
       enabled_import_methods: "[]",
       // So that Cinder and Nova make copies of an image in Ceph instead of fetching it.
-      show_image_direct_url: true,
+      show_image_direct_url: cloud.ceph.enabled,
       // Of each project, as many as Cinder gives it for volumes. They share the disks.
       user_storage_quota: "1000GB",
       workers: cloud.workers.apiProcesses,
     },
     cache: cacheSection(cloud),
     database: databaseSection(cloud, "glance"),
-    glance_store: { default_backend: "rbd" },
+    glance_store: { default_backend: store(cloud) },
     keystone_authtoken: authtokenSection(cloud, "glance"),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     os_glance_staging_store: { filesystem_store_datadir: "/var/lib/glance/staging" },
     os_glance_tasks_store: { filesystem_store_datadir: "/var/lib/glance/tasks" },
     paste_deploy: { flavor: "keystone" },
-    rbd: {
-      rbd_store_ceph_conf: "/etc/ceph/ceph.conf",
-      rbd_store_pool: "images",
-      rbd_store_user: "glance",
-      // Zeros take no space.
-      rbd_thin_provisioning: true,
-    },
+    [store(cloud)]: storeSection(cloud),
   }),
 });
+
+const store = ({ ceph }: Cloud): string => (ceph.enabled ? "rbd" : "file");
+
+function storeSection(cloud: Cloud): IniSections[string] {
+  if (!cloud.ceph.enabled)
+    return { filesystem_store_datadir: cloud.glance.folder ?? "/var/lib/glance/images" };
+  const { conf, pools, users } = clusterOf(cloud);
+  return {
+    rbd_store_ceph_conf: conf,
+    rbd_store_pool: pools.images,
+    rbd_store_user: users.glance,
+    // Zeros take no space.
+    rbd_thin_provisioning: true,
+  };
+}
+
+/** Without its mount, Glance would write images to the folder below. */
+function folderFiles({ glance: { folder } }: Cloud): ServiceFiles {
+  if (!folder) return {};
+  return {
+    [MOUNTED]: {
+      content: lines(
+        "[Unit]",
+        `RequiresMountsFor=${folder}`,
+        "",
+        "[Service]",
+        `ExecStartPre=/usr/bin/test -d ${folder}/.openstack-ha`,
+      ),
+    },
+  };
+}
+
+const configure: StagePlan = {
+  content: (target) => {
+    const { folder } = target.cloud.glance;
+    const controllers = presentHosts(hostsWith(target.cloud, "controller")).map(({ name }) => name);
+    return {
+      ...api.stages.configure!.content(target),
+      ...(folder && {
+        params: { controllers, folder },
+        script: "glance/folder.sh",
+        timeout: TURN_SECONDS,
+      }),
+    };
+  },
+};
+
+export const glance: Service = { ...api, stages: { ...api.stages, configure } };

@@ -10,6 +10,8 @@ Masakari, and servers with disks on the host itself.
 
 A host that has lost only the storage network counts as dead after a minute or more: its servers can't use their disks. A host that has lost
 only the tunnel network keeps running: its servers migrate live to other hosts.
+
+A compute host that is also a controller is fenced by Pacemaker instead: see cluster_host.py.
 """
 
 import concurrent.futures
@@ -19,6 +21,9 @@ import random
 import subprocess
 import sys
 import time
+
+import cluster_host
+from cluster_host import EVACUATING
 
 # So long does a look take while a host is silent.
 LOOK_SECONDS = 2
@@ -32,7 +37,6 @@ AT_ONCE = 10
 # Seconds in which a BMC that fails is asked again, and for a server to start elsewhere.
 POWER_SECONDS = 60
 SERVER_SECONDS = 600
-EVACUATING = "openstack-ha: evacuating"
 EVACUATED = "openstack-ha: evacuated"
 NOT_FENCED = "openstack-ha: not fenced, may still run"
 NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
@@ -203,6 +207,18 @@ class Nova:
                 self.act(host, server, {"os-resetState": {"state": "active"}})
 
 
+def switched_off(name: str, host: dict, is_lost) -> bool:
+    if "cluster" in host:
+        if host["cluster"] and not cluster_host.is_fenced(name) and is_lost():
+            cluster_host.ask_to_fence(name, **host["cluster"])
+        return cluster_host.is_fenced(name)
+    fenced = power(name, host, "off", is_lost)
+    if fenced and silent(host["addresses"]) != set(host["addresses"]):
+        log(f"{name} answers, but its BMC reports power off. Fix: check that it is the BMC of this host")
+        return False
+    return fenced
+
+
 def rescue(nova, name, addresses, service, config):
     host = config["hosts"][name]
 
@@ -211,11 +227,7 @@ def rescue(nova, name, addresses, service, config):
         return silent(addresses) == addresses
 
     # Nova hears of it only afterwards: to disable a host that counts as up, the API waits a minute for that host.
-    fenced = power(name, host, "off", is_lost)
-    if fenced and silent(host["addresses"]) != set(host["addresses"]):
-        log(f"{name} answers, but its BMC reports power off. Fix: check that it is the BMC of this host")
-        fenced = False
-    if not fenced:
+    if not switched_off(name, host, is_lost):
         service = nova.services()[name]
         if is_lost() and in_service(service) and service.disabled_reason != NOT_FENCED:
             nova.put(service, status="disabled", disabled_reason=NOT_FENCED)
@@ -225,9 +237,11 @@ def rescue(nova, name, addresses, service, config):
     if not nova.put(service, status="disabled", disabled_reason=EVACUATING, forced_down=True):
         log(f"{name}: expected Nova to mark it as down, got an error")
         return
-    nova.evacuate(name, config)
+    # A controller may have started its servers meanwhile.
+    if "cluster" not in host or cluster_host.is_fenced(name):
+        nova.evacuate(name, config)
     # The controller that has the VIP now goes on. If the BMC fails, the next look tries again.
-    if has_address(config["vip"]) and power(name, host, "on"):
+    if has_address(config["vip"]) and ("cluster" in host or power(name, host, "on")):
         nova.put(service, status="disabled", disabled_reason=EVACUATED)
 
 
@@ -323,6 +337,9 @@ class Watch:
             networks = {EVACUATING: self.storage, EVACUATED: self.storage, NOT_FENCED: self.storage, NO_TUNNEL: self.tunnel}
             network = networks.get(service.disabled_reason)
             if network and name not in network.cut and name not in self.rescues:
+                if "cluster" in hosts[name] and service.disabled_reason == EVACUATING:
+                    # Its nova-compute waits for this.
+                    self.nova.put(service, status="disabled", disabled_reason=EVACUATED)
                 bring_back(self.nova, name, service)
         if many:
             log(f"{len(gone)} of {len(hosts)} compute hosts don't answer: nothing is done")

@@ -1,4 +1,4 @@
-import { hostsWith } from "../../config";
+import { hostsWith, type Cloud, type HostConfig } from "../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import { programUnit, secret, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
@@ -6,12 +6,16 @@ import { fencingSeconds } from "../../hosts/fencing";
 import { monitors } from "../../shared/ceph-client/ceph-client";
 import { disksByHost } from "../nova-compute/disks";
 import { keystoneUrl } from "../oslo";
+import { hasOneController } from "../../config/availability";
+import { usesSbd } from "../../config/fencing";
+import type { Host } from "../../hosts/host";
 
 const NAME = "openstack-ha-instances";
 const PROGRAM = "/usr/local/lib/openstack-ha/instance-ha.py";
+const CLUSTER_HOST = "/usr/local/lib/openstack-ha/cluster_host.py";
 const CONF = "/etc/openstack-ha/instance-ha.json";
 /** CONF is read again when it changes. */
-const FILES = [PROGRAM, unitPath(NAME)];
+const FILES = [CLUSTER_HOST, PROGRAM, unitPath(NAME)];
 
 const check: Check = () => ({
   params: { units: [`${NAME}.service`], urls: [] },
@@ -24,6 +28,7 @@ export const instanceHa: Service = {
   layer: "openstack",
   roles: ["controller"],
   needsCompute: true,
+  when: (cloud) => cloud.instanceHa.enabled,
   mode: "active/active",
   manager: "systemd",
   why: "starts the servers (VMs) of a dead compute host on others. The controller with the internal VIP does it",
@@ -56,14 +61,47 @@ export const instanceHa: Service = {
   },
 };
 
+/** Whether Pacemaker fences this compute host. */
+function isInCluster(cloud: Cloud, { roles }: HostConfig): boolean {
+  return roles.includes("controller") && !hasOneController(cloud);
+}
+
+/** Lines for the unit of nova-compute. */
+export function awaitEvacuation(cloud: Cloud, host: HostConfig): string[] {
+  return cloud.instanceHa.enabled && isInCluster(cloud, host)
+    ? [`ExecStartPre=+${CLUSTER_HOST} ${CONF} ${host.name}`]
+    : [];
+}
+
+/** Undefined without a BMC. */
+function howToFence(cloud: Cloud, host: Host): object | undefined {
+  const seconds = fencingSeconds(cloud);
+  if (!isInCluster(cloud, host))
+    return (
+      host.fencing && {
+        fence: { agent: host.fencing.agent, parameters: host.fencing.parameters, seconds },
+      }
+    );
+  const option = cloud.pacemaker.stonithAction === "off" ? "--fence" : "--reboot";
+  // With SBD, Pacemaker would report success for a host that has left the cluster, and has no watchdog running.
+  return {
+    cluster: usesSbd(cloud)
+      ? {}
+      : { controllers: hostsWith(cloud, "controller").length, option, seconds },
+  };
+}
+
 function files({ cloud, hosts }: Target): ServiceFiles {
-  // One without a BMC can't be fenced.
-  const watched = hosts.flatMap(({ addresses, fencing, name, roles, state }) => {
-    if (!fencing || !roles.includes("compute") || state !== "active") return [];
-    const { agent, parameters } = fencing;
-    const { management, storage, tunnel } = addresses;
-    const fence = { agent, parameters, seconds: fencingSeconds(cloud) };
-    return [[name, { addresses: [management, storage], fence, storage, tunnel }] as const];
+  const watched = hosts.flatMap((host) => {
+    const how = howToFence(cloud, host);
+    if (!how || !host.roles.includes("compute") || host.state !== "active") return [];
+    const { management, storage, tunnel } = host.addresses;
+    return [
+      [
+        host.name,
+        { addresses: [...new Set([management, storage])], ...how, storage, tunnel },
+      ] as const,
+    ];
   });
   const config = {
     cloud: {
@@ -83,13 +121,16 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       .filter(({ state }) => state !== "absent")
       .map(({ addresses }) => addresses.tunnel),
     hosts: Object.fromEntries(watched),
-    monitors: monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+    monitors:
+      cloud.ceph.external?.monitors.map((each) => each.replace(/:\d+$/, "")) ??
+      monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
     silent_seconds: cloud.instanceHa.silentSeconds * cloud.timeFactor,
     tunnel_network: cloud.networks.tunnel.cidr,
     vip: cloud.vips.internal,
   };
   return {
     [PROGRAM]: { content: scriptFile("instance-ha/instance-ha.py"), mode: "0755" },
+    [CLUSTER_HOST]: { content: scriptFile("instance-ha/cluster_host.py"), mode: "0755" },
     [CONF]: { content: sortedJson(config), mode: "0600" },
     [unitPath(NAME)]: { content: programUnit("Evacuate dead compute hosts", `${PROGRAM} ${CONF}`) },
   };

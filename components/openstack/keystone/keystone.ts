@@ -36,6 +36,7 @@ export const keystone: Service = {
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
   memoryMiB: 250,
+  reserve: ({ keystone }) => ({ memoryMiB: 125 * keystone.processes, cpus: 0.25 }),
   packages: [
     ...["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],
     // For all services with a database: the compiled half of SQLAlchemy, which Debian only recommends.

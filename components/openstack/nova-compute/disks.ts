@@ -2,13 +2,28 @@ import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { once } from "../../config/once";
 import { operatorOptions } from "../../core/options";
 import { type IniSections, merged } from "../../core/render";
+import { clusterOf } from "../../shared/ceph-client/cluster";
+import { groupsOf } from "../../config/groups";
 
 /**
  * Where compute hosts keep the disks of servers that boot from an image. The option `config` can change that for each host. Nova
  * doesn't compare it: if a server's new host doesn't find its disk, it makes a new one from the image.
  */
 
-export const DISKS_IN_CEPH = { images_rbd_pool: "vms", images_type: "rbd" } as const;
+export function plannedDisks(
+  cloud: Cloud,
+  host: Pick<HostConfig, "groups">,
+): Cloud["nova"]["disks"] {
+  return groupsOf(cloud, host).find(({ disks }) => disks)?.disks ?? cloud.nova.disks;
+}
+
+/** For the section libvirt of nova.conf. */
+export function diskOptions(cloud: Cloud, host: Pick<HostConfig, "groups">): IniSections[string] {
+  const { conf, pools } = clusterOf(cloud);
+  return plannedDisks(cloud, host) === "local"
+    ? { images_type: "qcow2" }
+    : { images_rbd_ceph_conf: conf, images_rbd_pool: pools.vms, images_type: "rbd" };
+}
 
 /** What the operator has set in the section libvirt of a host's nova.conf. */
 export function libvirtOptions(
@@ -19,8 +34,11 @@ export function libvirtOptions(
 }
 
 /** `rbd:POOL`, or Nova's name for a kind of local disks, such as `qcow2`. */
-export function disksOf(cloud: Cloud, host: Pick<HostConfig, "name" | "roles">): string {
-  const options: IniSections[string] = { ...DISKS_IN_CEPH, ...libvirtOptions(cloud, host) };
+export function disksOf(cloud: Cloud, host: Pick<HostConfig, "groups" | "name" | "roles">): string {
+  const options: IniSections[string] = {
+    ...diskOptions(cloud, host),
+    ...libvirtOptions(cloud, host),
+  };
   const type = String(options.images_type);
   return type === "rbd" ? `rbd:${String(options.images_rbd_pool)}` : type;
 }

@@ -1,12 +1,15 @@
 #!/usr/bin/python3
-"""Start nova-compute, with two changes for servers (VMs) that are evacuated.
+"""Start nova-compute, with three changes for servers (VMs) that move.
 
 A request waits in RabbitMQ until its host is back. By then the server can be on another host. Nova would start it a second time with the
 same disk, record it as stopped, or take its ports and volumes away. Such requests are dropped.
 
 Nova boots every server that it evacuates, and then cuts the power of one that has to be stopped. Here that one doesn't boot.
+
+A resize to a host that keeps disks in another way would give the server a new disk from its image. Here that host refuses it.
 """
 
+import json
 import logging
 import sys
 
@@ -76,9 +79,24 @@ def keep_stopped(manager) -> None:
     manager.driver.spawn = spawn_as_it_was
 
 
+def refuse_other_disks(manager) -> None:
+    prepare = manager._prep_resize
+
+    def prepare_if_alike(context, image, instance, *more, **arguments):
+        with open("/etc/nova/disks-by-host.json", encoding="utf-8") as file:
+            disks = json.load(file)
+        if (instance.image_ref or instance.ephemeral_gb) and disks.get(instance.host) != disks.get(manager.host):
+            # Nova tries its next choice, or leaves the server as it is.
+            raise exception.MigrationPreCheckError(reason="the new host keeps disks in another way")
+        return prepare(context, image, instance, *more, **arguments)
+
+    manager._prep_resize = prepare_if_alike
+
+
 def get_guarded_server(target, endpoints, serializer=None):
     manager, *others = endpoints
     keep_stopped(manager)
+    refuse_other_disks(manager)
     return get_server(target, [Endpoint(manager), *others], serializer)
 
 

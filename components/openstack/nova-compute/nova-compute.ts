@@ -1,6 +1,12 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { once } from "../../config/once";
-import { type Check, scriptFile, type StepContent, withParams } from "../../core/document";
+import {
+  type Check,
+  scriptFile,
+  type StepContent,
+  withParams,
+  sortedJson,
+} from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
@@ -8,28 +14,28 @@ import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { computeSections } from "../nova/groups";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
-import { DISKS_IN_CEPH, disksOf, hostsAlike } from "./disks";
+import { disksOf, hostsAlike, diskOptions, plannedDisks, disksByHost } from "./disks";
 import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
 import { url, vipUrl } from "../../core/url";
-import {
-  cephEnvironment,
-  cephKeyring,
-  confPath,
-  controlPlaneMiB,
-  OWN_FOLDER,
-} from "./beside-controller";
+import { cephEnvironment, cephKeyring, confPath, OWN_FOLDER } from "./beside-controller";
+import { reserved } from "./reserve";
+import { awaitEvacuation } from "../instance-ha/instance-ha";
+import { isLeaving } from "../../config/storage";
+import { clusterOf } from "../../shared/ceph-client/cluster";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
 /** With this key nova (resize) and libvirt (live migration) log in as nova on the other compute hosts. */
 const MIGRATION_KEY = "/var/lib/nova/.ssh/id_ed25519";
 const KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts";
+/** nova-compute.py reads it. */
+const DISKS = "/etc/nova/disks-by-host.json";
 const GUESTS = "/etc/default/libvirt-guests";
 const HOOK = "/etc/libvirt/hooks/qemu";
 /** ssh reads its file at each connection, and libvirt-guests when the host shuts down. */
-const WITHOUT_RESTART = [KNOWN_HOSTS, GUESTS, dropInPath("libvirt-guests")];
+const WITHOUT_RESTART = [DISKS, KNOWN_HOSTS, GUESTS, dropInPath("libvirt-guests")];
 
 /** The reason that Nova shows for a drained host. Only hosts that were disabled for it are enabled again. */
 const DRAINED = "drained by openstack-ha";
@@ -48,7 +54,11 @@ const check: Check = (cloud, host) => ({
     identity: keystoneUrl(cloud, "internal"),
     placement: vipUrl(cloud, "internal", PLACEMENT_PORT),
     state: host.state,
-    units: isDrained(host) ? DRAINED_UNITS : COMPUTE_UNITS,
+    units: isLeaving(host)
+      ? DRAINED_UNITS
+      : isDrained(host)
+        ? ["nova-compute.service"]
+        : COMPUTE_UNITS,
   },
   secrets: ["nova"],
   verify: "nova-compute/verify.sh",
@@ -152,6 +162,7 @@ export const novaCompute: Service = {
     start: {
       // The servers of a drained host may go to one that is new.
       last: isDrained,
+      after: ["instance-ha.configure"],
       content: (target) => (isDrained(target.host) ? drain(target) : start(target)),
     },
   },
@@ -165,9 +176,9 @@ function start(target: Target): StepContent {
         (file) => !WITHOUT_RESTART.includes(file),
       ),
       reason: DRAINED,
-      secret: uuidFor(cloud, "ceph-cinder"),
+      secret: cloud.ceph.enabled ? uuidFor(cloud, "ceph-cinder") : "",
     }),
-    secrets: ["ceph-cinder", "nova"],
+    secrets: [...(cloud.ceph.enabled ? ["ceph-cinder"] : []), "nova"],
     script: "nova-compute/start.sh",
   };
 }
@@ -188,7 +199,7 @@ function drain({ cloud, host }: Target): StepContent {
 function novaComputeFiles(target: Target): ServiceFiles {
   const { cloud, host } = target;
   return {
-    ...cephKeyring(host),
+    ...cephKeyring(cloud, host),
     [confPath(host)]: {
       content: merged([novaComputeConf(target), computeSections(cloud, host)]),
       mode: "0640",
@@ -198,6 +209,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
     "/etc/libvirt/qemu.conf": { content: qemuConf(host), mode: "0600" },
     ...(inUserspace(cloud) ? { [HOOK]: { content: PORT_AGAIN, mode: "0755" } } : {}),
     [MIGRATION_KEY]: { content: secret("ssh-nova"), mode: "0600", owner: "nova", group: "nova" },
+    [DISKS]: { content: disksFile(cloud) },
     [GUESTS]: { content: GUESTS_AT_SHUTDOWN },
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
@@ -208,8 +220,13 @@ function novaComputeFiles(target: Target): ServiceFiles {
         `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
-        startWithCeph("vms"),
-        ...cephEnvironment(host),
+        ...(cloud.ceph.enabled
+          ? [
+              startWithCeph(cloud, plannedDisks(cloud, host) === "ceph" ? "vms" : "volumes"),
+              ...cephEnvironment(host),
+            ]
+          : []),
+        ...awaitEvacuation(cloud, host),
       ),
     },
   };
@@ -268,6 +285,11 @@ ${lines(
   "done",
 )}`;
 
+/** Empty if all hosts are alike. */
+const disksFile = once((cloud: Cloud) =>
+  sortedJson(new Set(Object.values(disksByHost(cloud))).size > 1 ? disksByHost(cloud) : {}),
+);
+
 /** All compute hosts, the same on each. */
 const knownHosts = once((cloud: Cloud) =>
   lines(
@@ -280,6 +302,7 @@ const knownHosts = once((cloud: Cloud) =>
 function novaComputeConf(target: Target): IniSections {
   const { cloud, host } = target;
   const { management } = host.addresses;
+  const { cpus, memoryMiB } = reserved(cloud, host, target.services);
   const common = commonSections(cloud, host);
   return {
     ...common,
@@ -289,7 +312,8 @@ function novaComputeConf(target: Target): IniSections {
       instances_path: "/var/lib/nova/instances",
       // So that instance-ha sees in time that a host which it doesn't reach is alive. Nova's own is 10.
       report_interval: cloud.instanceHa.silentSeconds < 30 ? 5 : 10,
-      reserved_host_memory_mb: cloud.nova.reservedHostMemoryMiB + controlPlaneMiB(target),
+      ...(cpus > 0 && { reserved_host_cpus: cpus }),
+      reserved_host_memory_mb: memoryMiB,
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
     },
@@ -297,14 +321,15 @@ function novaComputeConf(target: Target): IniSections {
       // In software there is nothing of the host's to show to a guest.
       cpu_mode: cloud.nova.virtType === "kvm" ? "host-model" : "none",
       disk_cachemodes: "network=writeback",
-      images_rbd_ceph_conf: "/etc/ceph/ceph.conf",
-      ...DISKS_IN_CEPH,
+      ...diskOptions(cloud, host),
       live_migration_inbound_addr: management,
       // Slows down a server that changes its memory faster than the network copies it.
       live_migration_permit_auto_converge: true,
       live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
-      rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
-      rbd_user: "cinder",
+      ...(cloud.ceph.enabled && {
+        rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
+        rbd_user: clusterOf(cloud).users.cinder,
+      }),
       virt_type: cloud.nova.virtType,
     },
     workarounds: {

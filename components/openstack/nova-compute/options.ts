@@ -45,6 +45,10 @@ const group = z.strictObject({
     "Whether its hosts get only servers that ask for the group. Default false.",
   ),
   properties: properties.describe("Properties of its host aggregate. Default none.").default({}),
+  disks: z
+    .enum(["ceph", "local"])
+    .describe("Where its servers have their own disks. Default: nova.disks.")
+    .optional(),
   cpuModel: label("CPU model")
     .meta({
       description: "The processor that servers see. Default: that of the host.",

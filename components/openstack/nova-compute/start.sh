@@ -20,7 +20,7 @@ set_key() {
   # By a file: an argument would show in the process list.
   virsh --quiet secret-set-value "$uuid" --file "$(secret_file ceph-cinder)"
 }
-key_known || change "libvirt's key to Ceph" set_key
+[[ -z $uuid ]] || key_known || change "libvirt's key to Ceph" set_key
 
 # Nova knows a reinstalled host by its former identity, and nova-compute does not start with another one.
 identity=/var/lib/nova/compute_id

@@ -22,6 +22,7 @@ import { hostUrl, vipUrl } from "../../core/url";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { tempest } from "./tempest";
+import { rbdOptions } from "../../shared/ceph-client/cluster";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
@@ -97,6 +98,7 @@ const service = apiService({
       disks: hostsWith(cloud, "compute").map((each) => disksOf(cloud, each)),
       identity: keystoneUrl(cloud, "internal"),
       network: vipUrl(cloud, "internal", NEUTRON_PORT),
+      rbd_options: rbdOptions(cloud),
       southbound: ovnDatabase(cloud, "sb"),
     },
     secrets: ["nova"],

@@ -21,9 +21,20 @@ const nova = z
       .max(64)
       .describe("Virtual processors for each physical one. Default 4 (Nova's own).")
       .default(4),
+    reservedHostCpus: integer(0, 1024)
+      .describe(
+        "Processors of a compute host that Nova gives to no server. Default: on bare metal what its other roles need, elsewhere 0.",
+      )
+      .optional(),
+    disks: z
+      .enum(["ceph", "local"])
+      .describe(
+        "Where servers that boot from an image have their disks. A local disk is lost with its host. Default ceph, if the cloud has it.",
+      )
+      .optional(),
     reservedHostMemoryMiB: integer(0, 1048576)
       .describe(
-        "MiB of a compute host's memory that Nova gives to no server: 4096 for the host and 512 for each server. Default 4096, or a quarter of a virtual machine's memory if that is less.",
+        "MiB of a compute host's memory that Nova gives to no server: 4096 for the host and 512 for each server. What the host's other roles need comes on top. Default 4096, or a quarter of a virtual machine's memory if that is less.",
       )
       .optional(),
   })

@@ -12,6 +12,7 @@ verified "$START_SECONDS"
 
 compute=$(param compute)
 network=$(param network)
+mapfile -t rbd_options < <(param rbd_options)
 
 # unplanned_computes: a file with name, id, status and state of each compute host that Nova has and the plan has not.
 unplanned_computes() {
@@ -51,7 +52,7 @@ need_off() {
 # is_closed IMAGE: no QEMU has it open. Ceph forgets a dead one after 30 s.
 is_closed() {
   local watchers
-  watchers=$(timeout 20 rbd --id cinder status --format json "$1" | jq -r '[.watchers[].address] | join(" ")') || return 1
+  watchers=$(timeout 20 rbd "${rbd_options[@]}" status --format json "$1" | jq -r '[.watchers[].address] | join(" ")') || return 1
   [[ -z $watchers ]] || {
     echo "$watchers has it open. Fix: cut the power of that host"
     return 1
@@ -68,7 +69,7 @@ destination() {
     return
   }
   for pool in $(jq -r '[.disks[] | select(startswith("rbd:"))[4:]] | unique[]' "$STEP_DIR/params.json"); do
-    timeout 20 rbd --id cinder info "$pool/${id}_$disk" >/dev/null || continue
+    timeout 20 rbd "${rbd_options[@]}" info "$pool/${id}_$disk" >/dev/null || continue
     wait_for 60 "the disk of server $id closed" is_closed "$pool/${id}_$disk"
     api "$compute/os-services?binary=nova-compute" | jq -c --slurpfile params "$STEP_DIR/params.json" --arg disks "rbd:$pool" '
       [.services[] | select(.status == "enabled" and .state == "up") | {host}] |

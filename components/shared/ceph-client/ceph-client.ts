@@ -2,26 +2,15 @@ import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import type { Check } from "../../core/document";
 import { type IniSections, secret, uuidFor } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
-
-/** Pools by what is in them. */
-export const POOLS = ["images", "vms", "volumes"] as const;
-
-/** What each of the store's users may do; `profile rbd` is Ceph's own for block devices. */
-export const CEPH_USERS = {
-  cinder: {
-    mon: "profile rbd",
-    mgr: "profile rbd",
-    osd: "profile rbd pool=volumes, profile rbd pool=vms, profile rbd-read-only pool=images",
-  },
-  glance: { mon: "profile rbd", mgr: "profile rbd pool=images", osd: "profile rbd pool=images" },
-} as const;
+import { isLeaving } from "../../config/storage";
+import { type Cluster, clusterOf, rbdOptions } from "./cluster";
 
 /** Most monitors that take part in each decision. */
 const MOST_MONITORS = 5;
 
 /** The storage hosts that are to have data. */
 export function storingHosts(hosts: Cloud["hosts"]): readonly HostConfig[] {
-  return hostsWith({ hosts }, "storage").filter(({ state }) => state !== "drained");
+  return hostsWith({ hosts }, "storage").filter((host) => !isLeaving(host));
 }
 
 /** The hosts that have a monitor: an odd number of those with a disk. */
@@ -31,7 +20,31 @@ export function monitors(hosts: Cloud["hosts"]): readonly HostConfig[] {
 }
 
 /** This host lists what is in the pool of volumes, with the key that is used there. */
-const check: Check = () => ({ secrets: ["ceph-cinder"], verify: "ceph-client/verify.sh" });
+const check: Check = (cloud, { roles }) => {
+  const { conf, fsid, pools, tiers, users } = clusterOf(cloud);
+  const { external } = cloud.ceph;
+  // Someone else has created its pools and users.
+  const more = external && roles.includes("controller");
+  const onDisks = [cloud.nova, ...cloud.computeGroups].some(({ disks }) => disks === "ceph");
+  const ofCinder = [
+    pools.volumes,
+    ...(more
+      ? [pools.images, ...(onDisks ? [pools.vms] : []), ...tiers.map(({ pool }) => pool)]
+      : []),
+  ];
+  return {
+    params: {
+      conf,
+      fsid: more ? fsid : "",
+      access: [
+        ...ofCinder.map((pool) => `ceph-cinder ${users.cinder} ${pool}`),
+        ...(more ? [`ceph-glance ${users.glance} ${pools.images}`] : []),
+      ],
+    },
+    secrets: ["ceph-cinder", ...(more ? ["ceph-glance"] : [])],
+    verify: "ceph-client/verify.sh",
+  };
+};
 
 /** Where the Ceph cluster is, on every host that uses it or is part of it. */
 export const cephClient: Service = {
@@ -39,6 +52,7 @@ export const cephClient: Service = {
   layer: "shared",
   roles: ["controller", "compute", "storage"],
   needsCompute: true,
+  when: (cloud) => cloud.ceph.enabled,
   mode: "per host",
   why: "where the Ceph cluster is, and the keys of its users",
   whenItDies: "nothing runs that could die",
@@ -50,34 +64,37 @@ export const cephClient: Service = {
   check,
   stages: {
     configure: {
-      content: ({ cloud }) => ({ files: { "/etc/ceph/ceph.conf": { content: cephConf(cloud) } } }),
+      content: ({ cloud }) => ({
+        files: { [clusterOf(cloud).conf]: { content: cephConf(cloud) } },
+      }),
     },
     verify: {
-      afterAll: ["ceph.start"],
+      afterAll: ["ceph.verify"],
       content: ({ cloud, host }) => ({ ...check(cloud, host), script: "lib/verify.sh" }),
     },
   },
 };
 
 /** A command that ends in time if Ceph answers. */
-export const listPool = (pool: string): readonly string[] => [
+export const listPool = (cloud: Cloud, pool: keyof Cluster["pools"]): readonly string[] => [
   "rbd",
-  "--id",
-  "cinder",
+  ...rbdOptions(cloud),
   "--pool",
-  pool,
+  clusterOf(cloud).pools[pool],
   "ls",
 ];
 
 /** For a unit that is of no use without Ceph: systemd tries to start it until Ceph answers. */
-export const startWithCeph = (pool: string): string =>
-  `ExecStartPre=/bin/sh -c 'timeout 20 ${listPool(pool).join(" ")} >/dev/null'`;
+export const startWithCeph = (cloud: Cloud, pool: keyof Cluster["pools"]): string =>
+  `ExecStartPre=/bin/sh -c 'timeout 20 ${listPool(cloud, pool).join(" ")} >/dev/null'`;
 
 /** The key file of one of the store's users, for the account that reads it. */
-export function keyringFile(user: keyof typeof CEPH_USERS, group: string): ServiceFiles {
+export function keyringFile(cloud: Cloud, of: keyof Cluster["users"], group: string): ServiceFiles {
+  if (!cloud.ceph.enabled) return {};
+  const user = clusterOf(cloud).users[of];
   return {
     [`/etc/ceph/ceph.client.${user}.keyring`]: {
-      content: { [`client.${user}`]: { key: secret(`ceph-${user}`) } },
+      content: { [`client.${user}`]: { key: secret(`ceph-${of}`) } },
       mode: "0640",
       group,
     },
@@ -87,6 +104,8 @@ export function keyringFile(user: keyof typeof CEPH_USERS, group: string): Servi
 /** ceph.conf: the same on every host. What is not here is as Ceph has it. */
 function cephConf(cloud: Cloud): IniSections {
   const { ceph, networks } = cloud;
+  if (ceph.external)
+    return { global: { fsid: ceph.external.fsid, mon_host: ceph.external.monitors.join() } };
   const members = monitors(cloud.hosts);
   return {
     global: {
@@ -121,6 +140,9 @@ function cephConf(cloud: Cloud): IniSections {
       ...(ceph.replicas === 1
         ? { mon_allow_pool_size_one: true, mon_warn_on_pool_no_redundancy: false }
         : {}),
+      ...(cloud.layout.replication !== cloud.layout.storage && {
+        cluster_network: networks.replication.cidr,
+      }),
       public_network: networks.storage.cidr,
     },
     // How long a server's write waits before it asks the monitors which OSDs are left.

@@ -9,14 +9,16 @@ import {
 import type { Host } from "../../hosts/host";
 import { lines, secret, uuidFor } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
-import { CEPH_USERS, monitors, POOLS, storingHosts } from "../ceph-client/ceph-client";
+import { monitors, storingHosts } from "../ceph-client/ceph-client";
+import { isLeaving } from "../../config/storage";
+import { capabilities, clusterOf } from "../ceph-client/cluster";
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
   params: {
     disks: storingHosts(cloud.hosts).reduce((sum, { disks }) => sum + Math.max(1, disks.length), 0),
     monitor: monitors(cloud.hosts).some(({ name }) => name === host.name),
-    state: host.state,
+    state: isLeaving(host) ? "drained" : "active",
   },
   verify: "ceph/verify.sh",
 });
@@ -27,6 +29,7 @@ export const ceph: Service = {
   layer: "shared",
   roles: ["storage"],
   needsCompute: true,
+  when: ({ ceph }) => ceph.enabled && !ceph.external,
   mode: "active/active",
   manager: "systemd",
   why: "every object is on several hosts (ceph.replicas). The monitors work with a majority, and one manager is active",
@@ -35,6 +38,11 @@ export const ceph: Service = {
   health:
     "a majority of the monitors, every OSD of the host up, no placement group without its copies",
   memoryMiB: 700,
+  reserve: ({ ceph }, { disks }) => {
+    const osds = Math.max(1, disks.length);
+    // An OSD exceeds its target while it recovers. The rest is for monitor and manager.
+    return { memoryMiB: 500 + 1.25 * osds * ceph.osdMemoryMiB, cpus: osds };
+  },
   packages: ["ceph-mgr", "ceph-mon", "ceph-osd"],
   units: [
     "ceph-crash.service",
@@ -78,8 +86,8 @@ export const ceph: Service = {
   stages: {
     configure: {
       after: ["ceph-client.configure"],
-      content: ({ host }) => ({
-        files: { ...cephFiles(host), ...scriptFiles(), ...diskFiles(host) },
+      content: ({ cloud, host }) => ({
+        files: { ...cephFiles(cloud, host), ...scriptFiles(), ...diskFiles(host) },
       }),
     },
     bootstrap: {
@@ -93,17 +101,16 @@ export const ceph: Service = {
           hosts: hostsWith(cloud, "storage").map(({ name, failureDomain }) =>
             cloud.ceph.failureDomain === "rack" ? `${name} ${failureDomain}` : name,
           ),
-          // It changes the CRUSH map.
-          leader: hostsWith(cloud, "storage").find(({ state }) => state === "active")!.name,
+          leader: leader(cloud),
           min_size: cloud.ceph.minReplicas,
           monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
           pg_num_min: cloud.ceph.placementGroups,
-          pools: POOLS,
+          pools: poolClasses(cloud).map(([pool]) => pool),
           size: cloud.ceph.replicas,
-          users: Object.keys(CEPH_USERS),
+          users: Object.keys(capabilities(cloud)),
         },
         // Ceph gets a rotated key under its new version.
-        secrets: Object.keys(CEPH_USERS).map((user) => `ceph-${user}`),
+        secrets: Object.keys(capabilities(cloud)).map((user) => `ceph-${user}`),
         script: "ceph/bootstrap.sh",
         // A monitor whose configuration changed restarts when the others are healthy, as in a start step.
         timeout: TURN_SECONDS,
@@ -111,7 +118,7 @@ export const ceph: Service = {
     },
     start: {
       // The data of a drained host may go to one that is new.
-      last: ({ state }) => state === "drained",
+      last: isLeaving,
       reads: ["ceph-client.configure"],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
@@ -123,12 +130,37 @@ export const ceph: Service = {
         script: "ceph/start.sh",
       }),
     },
+    // A rule for a device class needs the OSDs of all hosts.
+    verify: {
+      afterAll: ["ceph.start"],
+      content: ({ cloud, host }) => ({
+        params: {
+          classes: cloud.ceph.deviceClass ? poolClasses(cloud).map((each) => each.join(" ")) : [],
+          failure_domain: cloud.ceph.failureDomain,
+          leads: leader(cloud) === host.name,
+          size: cloud.ceph.replicas,
+        },
+        script: "ceph/classes.sh",
+      }),
+    },
   },
 };
 
-function sharedParams(cloud: Cloud, { disks }: Pick<Host, "disks">): StepContent["params"] {
+/** It changes the CRUSH map. */
+function leader({ hosts }: Cloud): string {
+  return storingHosts(hosts).find(({ state }) => state !== "absent")!.name;
+}
+
+function poolClasses(cloud: Cloud): [pool: string, deviceClass: string | undefined][] {
+  const { pools, tiers } = clusterOf(cloud);
+  const usual = Object.values(pools).map((pool) => ({ pool, deviceClass: cloud.ceph.deviceClass }));
+  return [...usual, ...tiers].map(({ deviceClass, pool }) => [pool, deviceClass]);
+}
+
+function sharedParams(cloud: Cloud, { disks, osds = [] }: Host): StepContent["params"] {
   return {
     disks_here: disks,
+    osds: osds.map((osd) => `${osd.disk} ${osd.class ?? "-"} ${osd.database ?? "-"}`),
     fsid: uuidFor(cloud, "ceph"),
   };
 }
@@ -144,18 +176,18 @@ function scriptFiles(): ServiceFiles {
 }
 
 /** udev rules that give the disks to the user ceph at each boot. */
-function diskFiles({ disks }: Pick<Host, "disks">): ServiceFiles {
+function diskFiles({ disks, osds = [] }: Host): ServiceFiles {
   if (disks.length === 0) return {};
-  const rules = disks.map((device) => {
+  const rules = [...disks, ...osds.flatMap(({ database }) => database ?? [])].map((device) => {
     const name = device.replace(/^\/dev\//, "");
     const match = name.includes("/") ? `SYMLINK=="${name}"` : `KERNEL=="${name}"`;
-    return `SUBSYSTEM=="block", ENV{DEVTYPE}=="disk", ${match}, OWNER="ceph", GROUP="ceph", MODE="0660"`;
+    return `SUBSYSTEM=="block", ${disks.includes(device) ? 'ENV{DEVTYPE}=="disk", ' : ""}${match}, OWNER="ceph", GROUP="ceph", MODE="0660"`;
   });
   // After the rules that name disks (60-persistent-storage.rules).
   return { "/etc/udev/rules.d/90-openstack-ha-ceph.rules": { content: lines(...rules) } };
 }
 
-function cephFiles({ name }: Host): ServiceFiles {
+function cephFiles(cloud: Cloud, { name }: Host): ServiceFiles {
   const all = { mds: "allow *", mgr: "allow *", mon: "allow *", osd: "allow *" };
   const administrator = { "client.admin": entity("ceph-admin", all) };
   return {
@@ -190,7 +222,7 @@ function cephFiles({ name }: Host): ServiceFiles {
         "mon.": entity("ceph-mon", { mon: "allow *" }),
         ...administrator,
         ...Object.fromEntries(
-          Object.entries(CEPH_USERS).map(([user, caps]) => [
+          Object.entries(capabilities(cloud)).map(([user, caps]) => [
             `client.${user}`,
             entity(`ceph-${user}`, caps),
           ]),

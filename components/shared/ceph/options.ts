@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { flag, integer } from "../../config/primitives";
+import { flag, integer, label, plainName, text } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
 
 /** The next one that is not less. */
@@ -7,8 +7,76 @@ function powerOfTwo(count: number): number {
   return 2 ** Math.ceil(Math.log2(count));
 }
 
+const pool = (what: string, name: string) =>
+  label("pool name").describe(`Pool of ${what}. Default ${name}.`).default(name);
+const user = (what: string, name: string) =>
+  text(/^[\w][\w.-]*$/, "is not a user of Ceph", "write its name, such as cinder", (each) =>
+    each.replace(/^client\./, ""),
+  )
+    .describe(`User for ${what}. Its key is the secret ceph-${name}. Default ${name}.`)
+    .default(name);
+
+const external = z.strictObject({
+  fsid: text(
+    /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/,
+    "is not the id of a Ceph cluster",
+    "copy what `ceph fsid` prints",
+    (id) => id.toLowerCase(),
+  ).meta({
+    description: "What `ceph fsid` prints.",
+    examples: ["0b6e7a52-3c1d-4f0e-9a57-2d8c4e6f1a30"],
+  }),
+  monitors: z
+    .array(
+      text(
+        /^[A-Za-z0-9][A-Za-z0-9.-]*(?::\d{1,5})?$/,
+        "is not a monitor",
+        "write its IPv4 address or its name, and a port only if it is unusual",
+      ),
+    )
+    .min(1)
+    .meta({ description: "Addresses or names of its monitors.", examples: [["10.20.2.41"]] }),
+  pools: z
+    .strictObject({
+      images: pool("images", "images"),
+      vms: pool("the servers' own disks", "vms"),
+      volumes: pool("volumes", "volumes"),
+    })
+    .describe("They have to exist.")
+    .prefault({}),
+  users: z
+    .strictObject({ cinder: user("Cinder and Nova", "cinder"), glance: user("Glance", "glance") })
+    .describe("They have to exist.")
+    .prefault({}),
+});
+
+const tier = z.strictObject({
+  name: plainName(40).meta({ description: "Also that of its volume type.", examples: ["fast"] }),
+  deviceClass: plainName(40)
+    .describe("Class of the OSDs that store it. Default: its name.")
+    .optional(),
+  pool: label("pool name").describe("Its pool. Default volumes-NAME.").optional(),
+});
+
 const ceph = z
   .strictObject({
+    enabled: flag(true).describe("Whether the cloud uses Ceph. Default true."),
+    external: external
+      .describe(
+        "An existing cluster, instead of hosts with the role storage. The cloud doesn't administer it.",
+      )
+      .optional(),
+    deviceClass: plainName(40)
+      .meta({
+        description:
+          "Class of the OSDs for images, the servers' disks and the volume type ceph. A change makes Ceph move data. Default: all OSDs.",
+        examples: ["ssd"],
+      })
+      .optional(),
+    tiers: z
+      .array(tier)
+      .describe("Further volume types, each with its own pool. Default none.")
+      .default([]),
     replicas: integer(1, 5, 3).describe(
       "Copies of each object, each on another host. Default 3. Without highAvailability, at most one for each storage host.",
     ),

@@ -6,6 +6,10 @@ OSDS=/var/lib/ceph/osd
 DEFAULT_DISK=/dev/openstack-ha-ceph
 OSD_CAPS=(mon 'allow profile osd' mgr 'allow profile osd' osd 'allow *')
 
+# class_of DEVICE, database_of DEVICE: print nothing if the plan names none.
+class_of() { param osds | awk -v disk="$1" '$1 == disk && $2 != "-" { print $2 }'; }
+database_of() { param osds | awk -v disk="$1" '$1 == disk && $3 != "-" { print $3 }'; }
+
 # default_disk: prints nothing if the file has yet to be created.
 default_disk() {
   local data
@@ -88,13 +92,24 @@ fetch_key() {
   chown -R ceph:ceph "$OSDS/ceph-$1"
 }
 
+# link_database DEVICE FOLDER
+link_database() {
+  ln -sfn "$1" "$2/block.db"
+  chown ceph:ceph "$1"
+}
+
 # create_osd DEVICE: sets `number`. Without a device, the OSD is in a file.
 create_osd() {
-  local device=$1 note uuid data
+  local device=$1 note uuid data database
+  database=$(database_of "$device")
   note=$(pending_note "$device")
   if [[ -n $device ]]; then
     ! is_unfinished "$device" || erase_label "$device"
     must_be_empty "$device"
+    if [[ -n $database ]]; then
+      ! grep -qsxF -- "$(disk_uuid "$database")" "$STEP_STATE/$note" || erase_label "$database"
+      must_be_empty "$database"
+    fi
     release_disk "$device"
   fi
   # Version 8 (RFC 9562) tells these OSDs from those that an operator adds by hand.
@@ -112,6 +127,9 @@ create_osd() {
     # A udev rule of the plan does it at each boot.
     chown ceph:ceph "$device"
   fi
+  [[ -z $database ]] || link_database "$database" "$data"
+  # It reads this at its first start, before it gets data.
+  [[ -z $(class_of "$device") ]] || class_of "$device" >"$data/crush_device_class"
   fetch_key "$number"
   ceph-osd --mkfs --id "$number" --osd-uuid "$uuid" --setuser ceph --setgroup ceph ||
     fail "expected an OSD on $STEP_HOST, got an error from ceph-osd --mkfs. Fix: see the log"
@@ -123,15 +141,22 @@ create_osd() {
 
 # prime_osd DEVICE FOLDER: an OSD's folder from its label, as `ceph-volume raw activate` makes it.
 prime_osd() {
+  local database
+  database=$(database_of "$1")
+  [[ -z $database || $(disk_uuid "$database") == "$(disk_uuid "$1")" ]] ||
+    fail "expected the database of the OSD on $1 of $STEP_HOST on $database, got something else there. Fix: correct hosts[].osds. An OSD keeps the database that it was created with"
   install -d -o ceph -g ceph -m 750 "$2"
   ceph-bluestore-tool prime-osd-dir --no-mon-config --dev "$1" --path "$2" ||
     fail "expected to read the OSD on $1 of $STEP_HOST, got an error from ceph-bluestore-tool. Fix: see the log"
   ln -sfn "$1" "$2/block"
+  [[ -z $database ]] || link_database "$database" "$2"
 }
 
 # is_adopted DEVICE NUMBER
 is_adopted() {
-  local data=$OSDS/ceph-$2
+  local data=$OSDS/ceph-$2 database
+  database=$(database_of "$1")
+  [[ -z $database || $(readlink "$data/block.db") == "$database" ]] || return 1
   [[ -e $data/openstack-ha-made ]] && [[ $1 == "$data/block" || $(readlink "$data/block") == "$1" ]]
 }
 
@@ -141,6 +166,12 @@ adopt_osd() {
   chown ceph:ceph "$1"
   fetch_key "$2"
   touch "$OSDS/ceph-$2/openstack-ha-made"
+}
+
+# set_class NUMBER CLASS: a second run repairs an OSD that was left without a class.
+set_class() {
+  ceph osd crush rm-device-class "osd.$1"
+  ceph osd crush set-device-class "$2" "osd.$1"
 }
 
 # managed_osds: a line `NUMBER UUID HOST WEIGHT` for each OSD of the cluster that create_osd has made.
@@ -175,12 +206,14 @@ is_spare() {
 
 # remove_osd NUMBER UUID: once Ceph needs nothing on it.
 remove_osd() {
-  local data=$OSDS/ceph-$1
+  local data=$OSDS/ceph-$1 device
   wait_for "$START_SECONDS" "all data of osd.$1 on other OSDs" is_spare "$1"
   if [[ -d $data ]]; then
     stop_daemon "ceph-osd@$1.service"
     # So that the disk can be used again. A broken one keeps its label.
-    [[ $(disk_uuid "$data/block" 2>/dev/null) != "$2" ]] || erase_label "$data/block" || changed "could not erase the label of osd.$1"
+    for device in "$data"/block{,.db}; do
+      [[ $(disk_uuid "$device" 2>/dev/null) != "$2" ]] || erase_label "$device" || changed "could not erase the label of osd.$1"
+    done
     rm -r "$data"
   fi
   wait_for 60 "osd.$1 down" osd_is "$1" ".up == 0 and .uuid == \"$2\""

@@ -2,6 +2,8 @@
 # ceph: racks in the CRUSH map. Buckets and rules that an operator has made stay while the plan has no racks.
 
 RACK_RULE=openstack-ha-racks
+# The beginning of the rules of classes.sh.
+CLASS_RULE=openstack-ha-class
 
 # place_hosts "HOST [FAILURE_DOMAIN]"...: the prefix keeps a rack's name apart from those of hosts.
 place_hosts() {
@@ -31,9 +33,15 @@ make_rack_rule() {
   ceph osd crush rule create-replicated "$RACK_RULE" default rack
 }
 
+# class_over POOL CLASS host|rack
+class_over() {
+  ceph osd crush rule create-replicated "$CLASS_RULE-$2-$3" default "$3" "$2"
+  ceph osd pool set "$1" crush_rule "$CLASS_RULE-$2-$3"
+}
+
 # spread_pools host|rack POOL...
 spread_pools() {
-  local over=$1 name rule
+  local over=$1 name rule class
   shift
   if ! has_rack_rule; then
     [[ $over == rack ]] || return 0
@@ -41,7 +49,10 @@ spread_pools() {
   fi
   for name; do
     rule=$(ceph osd pool get "$name" crush_rule)
-    if [[ $over == rack && ${rule#* } != "$RACK_RULE" ]]; then
+    if [[ ${rule#* } == "$CLASS_RULE"-* ]]; then
+      class=${rule#* "$CLASS_RULE"-}
+      [[ $over == rack || $class == *-host ]] || change "pool $name over hosts" class_over "$name" "${class%-*}" host
+    elif [[ $over == rack && ${rule#* } != "$RACK_RULE" ]]; then
       change "pool $name over racks" ceph osd pool set "$name" crush_rule "$RACK_RULE"
     elif [[ $over == host && ${rule#* } == "$RACK_RULE" ]]; then
       change "pool $name over hosts" ceph osd pool set "$name" crush_rule replicated_rule

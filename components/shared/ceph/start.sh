@@ -32,7 +32,7 @@ osds=()
 has_booted() { ceph daemon "osd.$1" status | jq -e '.state == "active"'; }
 
 start_osds() {
-  local disks device osd number uuid empty=() adopted=()
+  local disks device osd number uuid class empty=() adopted=()
   mapfile -t disks < <(param disks_here)
   for device in "${disks[@]:-$(default_disk)}"; do
     osd=$(osd_on "$device" "$(param fsid)")
@@ -46,6 +46,8 @@ start_osds() {
       change "adopted osd.$number on $device" adopt_osd "$device" "$number"
       adopted+=("$number")
     fi
+    class=$(class_of "$device")
+    [[ -z $class || $(ceph osd crush get-device-class "osd.$number") == "$class" ]] || change "class $class of osd.$number" set_class "$number" "$class"
     osds+=("$number")
   done
   for device in "${empty[@]}"; do

@@ -31,6 +31,7 @@ export const mariadb: Service = {
     "if it took the writes, the others elect a new writer. Pacemaker restarts the dead one",
   health: "wsrep_ready, and wsrep_local_state synced or donor, over HTTP on port 9200",
   memoryMiB: 400,
+  reserve: ({ galera }) => ({ memoryMiB: 400 + galera.bufferPoolMiB, cpus: 0.5 }),
   packages: [
     "galera-4",
     "mariadb-backup",

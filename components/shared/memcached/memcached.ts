@@ -24,6 +24,7 @@ export const memcached: Service = {
   whenItDies: "clients skip it for a while, and compute its values again",
   health: "answers `version`",
   memoryMiB: 50,
+  reserve: ({ memcached }) => ({ memoryMiB: memcached.memoryMiB, cpus: 0 }),
   packages: ["memcached"],
   units: ["memcached.service"],
   ports: [tcp(PORT, "memcached")],

@@ -34,6 +34,7 @@ export const rabbitmq: Service = {
   whenItDies: "queues elect new leaders, and clients use another node. systemd restarts it",
   health: "the node runs with a majority of the members, and no partition or alarm is known",
   memoryMiB: 200,
+  reserve: ({ rabbitmq }) => ({ memoryMiB: rabbitmq.memoryHighWatermarkMiB, cpus: 0.5 }),
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
   ports: [tcp(4369, "Erlang port mapper"), tcp(5672, "AMQP"), tcp(25672, "Erlang distribution")],

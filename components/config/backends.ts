@@ -1,0 +1,145 @@
+import { hasOneController } from "./availability";
+import type { Cloud } from "./cloud";
+import { hasCompute } from "./layout";
+import { type Candidate, checkNames, type Report } from "./rules";
+
+/** Where images, volumes and the servers' disks are (docs/storage-choices.md), and the rules for that. */
+
+/** Cinder's backend in Ceph's pool of volumes, and its volume type. */
+export const BACKEND = "ceph";
+
+export const cephBackends = ({ ceph }: Pick<Cloud, "ceph">): string[] =>
+  ceph.enabled ? [BACKEND, ...ceph.tiers.map(({ name }) => name)] : [];
+
+/** Each has a backend of its name. The first is the default. Without any, the cloud has no Cinder. */
+export function volumeTypes(cloud: Pick<Cloud, "ceph" | "volumeBackends">): string[] {
+  return [...cephBackends(cloud), ...cloud.volumeBackends.map(({ name }) => name)];
+}
+
+/** Sections of cinder.conf, and the volume types that the cloud creates anyway. */
+const TAKEN =
+  /^(?:backend|barbican|ceph|coordination|cors|database|default|encrypted|glance|healthcheck|nova|privsep|profiler|ssl|vault)$/;
+
+export function checkBackends(candidate: Candidate, report: Report, warn: Report): void {
+  const { ceph, volumeBackends } = candidate.settings;
+  if (!ceph || !volumeBackends) return;
+  checkCeph(candidate, report);
+  checkServerDisks(candidate, report, warn);
+  for (const [list, all] of [
+    ["ceph.tiers", ceph.tiers],
+    ["volumeBackends", volumeBackends],
+  ] as const) {
+    checkNames(list, all, "volume type", report);
+    for (const [i, { name }] of all.entries())
+      if (
+        TAKEN.test(name) ||
+        (all === volumeBackends && ceph.tiers.some((tier) => tier.name === name))
+      )
+        report(`${list}[${i}].name`, `Cinder already uses the name ${name}`, "choose another");
+  }
+  for (const [i, { driver, options, secrets }] of volumeBackends.entries()) {
+    if (driver.includes(".lvm.") && candidate.allHosts && !hasOneController(candidate))
+      report(
+        `volumeBackends[${i}].driver`,
+        "LVM's volumes are on one controller, and Cinder moves between them",
+        "use it only with one controller",
+      );
+    for (const option of Object.keys(options).filter(
+      (each) => secrets.includes(each) || /(?:password|secret|token)$/.test(each),
+    ))
+      report(
+        `volumeBackends[${i}].options.${option}`,
+        "a secret would be in clear text here",
+        "remove it, and list its name in secrets",
+      );
+  }
+}
+
+function checkCeph(candidate: Candidate, report: Report): void {
+  const { allHosts, hosts, settings } = candidate;
+  const { deviceClass, enabled, external, replicas, tiers } = settings.ceph!;
+  const storage = hosts.filter(({ roles }) => roles.includes("storage"));
+  if (storage[0] && (external || !enabled))
+    report(
+      `hosts[${storage[0].index}].roles`,
+      `the role storage is for the cloud's own Ceph, but ${external ? "ceph.external is set" : "ceph.enabled is false"}`,
+      "remove the role from all hosts",
+    );
+  if (!enabled) {
+    if (external || tiers.length > 0)
+      report(
+        "ceph.enabled",
+        `it is false, but ceph.${external ? "external" : "tiers"} is set`,
+        "remove one of them",
+      );
+    else if (
+      allHosts &&
+      hasCompute(hosts) &&
+      !hasOneController(candidate) &&
+      settings.glance &&
+      !settings.glance.folder
+    )
+      report(
+        "glance.folder",
+        "is missing, and without Ceph the controllers have to share their images",
+        "mount a shared file system on all of them, and set its path",
+      );
+    return;
+  }
+  if (settings.glance?.folder)
+    report("glance.folder", "images are in Ceph", "remove it, or set ceph.enabled to false");
+  const pools = Object.values(external?.pools ?? ["images", "vms", "volumes"]);
+  for (const [i, { name, pool = `volumes-${name}` }] of tiers.entries()) {
+    if (pools.includes(pool) && tiers[i]!.pool)
+      report(
+        `ceph.tiers[${i}].pool`,
+        `the cloud already uses the pool ${pool}`,
+        "give every tier its own",
+      );
+    pools.push(pool);
+  }
+  if (external) {
+    if (external.users.cinder === external.users.glance)
+      report("ceph.external.users.glance", "Cinder has the same user", "create one for each");
+    return;
+  }
+  if (tiers.length > 0 && !deviceClass)
+    report(
+      "ceph.deviceClass",
+      "is missing, so the other pools would fill the disks of the tiers too",
+      "set the class for them, such as ssd",
+    );
+  for (const wanted of allHosts
+    ? new Set([deviceClass, ...tiers.map((tier) => tier.deviceClass ?? tier.name)])
+    : []) {
+    // Ceph detects these itself. Its step counts them.
+    if (wanted === undefined || wanted === "hdd" || wanted === "ssd") continue;
+    const { length } = storage.filter(({ osds }) => osds?.some((osd) => osd.class === wanted));
+    if (length < replicas)
+      report(
+        wanted === deviceClass ? "ceph.deviceClass" : "ceph.tiers",
+        `expected ${replicas} or more hosts with an OSD of the class ${wanted}, got ${length}`,
+        "set class in hosts[].osds, or choose another deviceClass",
+      );
+  }
+}
+
+function checkServerDisks(
+  { settings: { ceph, computeGroups = [], nova } }: Candidate,
+  report: Report,
+  warn: Report,
+): void {
+  const usual = nova?.disks ?? (ceph!.enabled ? "ceph" : "local");
+  if (usual === "ceph" && !ceph!.enabled)
+    report("nova.disks", "the cloud has no Ceph", "remove it");
+  for (const [i, { disks, exclusive }] of computeGroups.entries()) {
+    if (disks === "ceph" && !ceph!.enabled)
+      report(`computeGroups[${i}].disks`, "the cloud has no Ceph", "remove it");
+    else if (disks && disks !== usual && !exclusive)
+      warn(
+        `computeGroups[${i}].exclusive`,
+        "chance decides which servers get local disks, and a resize fails if Nova chooses a host of the other kind",
+        "set it to true, and give the group its own flavors",
+      );
+  }
+}

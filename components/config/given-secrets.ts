@@ -1,0 +1,32 @@
+import type { Cloud } from "./cloud";
+
+/** Secrets that other systems know already. */
+
+export function backendSecret(backend: string, option: string): string {
+  return `volume-${backend}-${option.toLowerCase().replaceAll("_", "-")}`;
+}
+
+export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
+
+interface Users extends Partial<Pick<Cloud, "volumeBackends">> {
+  readonly ceph?: Pick<Cloud["ceph"], "external">;
+}
+
+/** Those that a cloud needs, besides the passwords of BMCs. */
+export function givenSecrets({ ceph, volumeBackends = [] }: Users): string[] {
+  return [
+    ...(ceph?.external ? CEPH_KEYS : []),
+    ...volumeBackends.flatMap(({ name, secrets }) =>
+      secrets.map((option) => backendSecret(name, option)),
+    ),
+  ];
+}
+
+/** What is wrong with a value, and the fix. */
+export function flawOf(name: string, value: string): [what: string, fix: string] | undefined {
+  if (CEPH_KEYS.includes(name) && !/^A[A-Za-z0-9+/]{37,}={0,2}$/.test(value))
+    return ["the value is not a key of Ceph", "set what `ceph auth print-key client.USER` prints"];
+  return /^[^\p{Cc}]+$/u.test(value)
+    ? undefined
+    : ["the value is empty, or has a line break", "set it again, on one line"];
+}

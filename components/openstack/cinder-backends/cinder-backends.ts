@@ -1,0 +1,113 @@
+import type { Cloud } from "../../config";
+import { backendSecret } from "../../config/given-secrets";
+import { type Check, withParams } from "../../core/document";
+import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
+import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { daemonUnit } from "../oslo";
+import { hasBackends, READY, UNIT } from "./resource";
+
+const CINDER_CONF = "/etc/cinder/cinder.conf";
+const CONF = "/etc/cinder/backends.conf";
+const FILES = [CINDER_CONF, CONF, unitPath(UNIT)];
+const TARGET = "openstack-ha-volumes.target";
+/** Volumes belong to this name, on whichever controller the service runs. */
+const HOST = "controllers";
+
+const helpers = ({ volumeBackends }: Cloud): string[] => [
+  ...new Set(volumeBackends.flatMap(({ units }) => units)),
+];
+
+const check: Check = (cloud, { roles }) => ({
+  params: {
+    backends: roles.includes("controller")
+      ? cloud.volumeBackends.map(({ name }) => `${HOST}@${name}`)
+      : [],
+    helpers: helpers(cloud),
+    unit: `${UNIT}.service`,
+  },
+  verify: "cinder-backends/verify.sh",
+});
+
+/** Cinder's volume service for storage other than Ceph, and what hosts need to attach its volumes. */
+export const cinderBackends: Service = {
+  name: "cinder-backends",
+  layer: "openstack",
+  roles: ["controller", "compute"],
+  needsCompute: true,
+  rare: true,
+  when: hasBackends,
+  mode: "active/passive",
+  manager: "Pacemaker",
+  why: "most drivers of `volumeBackends` must not run twice",
+  whenItDies: "Pacemaker starts it on another controller. Attached volumes keep working",
+  health: "each backend has reported lately, and its units run",
+  memoryMiB: 150,
+  packages: [],
+  extraPackages: ({ cloud }) => cloud?.volumeBackends.flatMap(({ packages }) => packages) ?? [],
+  ownUnits: [TARGET],
+  ports: [tcp(3260, "iSCSI, with the driver for LVM")],
+  impacts: [
+    {
+      files: FILES,
+      how: "restarts",
+      what: "the volume service of volumeBackends",
+      turns: true,
+      notice:
+        "requests for these volumes wait. One that is created or moved at that moment may end in an error",
+      apiCallsMayFail: true,
+    },
+  ],
+  check,
+  needs: ["cinder"],
+  stages: {
+    configure: { after: ["cinder.configure"], content: (target) => ({ files: files(target) }) },
+    start: {
+      reads: ["cinder.configure"],
+      content: ({ cloud, host }) => ({
+        ...withParams(check(cloud, host), { attribute: READY, files: FILES, target: TARGET }),
+        script: "cinder-backends/start.sh",
+      }),
+    },
+  },
+};
+
+function files({ cloud, host }: Target): ServiceFiles {
+  const command = `/usr/bin/cinder-volume --config-file ${CINDER_CONF} --config-file ${CONF} --log-file /var/log/cinder/${UNIT}.log`;
+  return {
+    [`/etc/systemd/system/${TARGET}`]: {
+      content: lines(
+        "[Unit]",
+        "Description=What volume backends need",
+        `Wants=${helpers(cloud).join(" ")}`,
+        "Before=nova-compute.service",
+        "",
+        "[Install]",
+        "WantedBy=multi-user.target",
+      ),
+    },
+    ...(host.roles.includes("controller") && {
+      [CONF]: { content: conf(cloud), mode: "0640", group: "cinder" },
+      [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command) },
+    }),
+  };
+}
+
+function conf({ volumeBackends }: Cloud): IniSections {
+  return {
+    DEFAULT: { cluster: "", enabled_backends: volumeBackends.map(({ name }) => name).join() },
+    ...Object.fromEntries(
+      volumeBackends.map(({ driver, name, options, secrets }) => [
+        name,
+        {
+          ...osloValues(options),
+          ...Object.fromEntries(
+            secrets.map((option) => [option, secret(backendSecret(name, option))]),
+          ),
+          backend_host: HOST,
+          volume_backend_name: name,
+          volume_driver: driver,
+        },
+      ]),
+    ),
+  };
+}

@@ -1,0 +1,51 @@
+import type { Cloud } from "../../config";
+import { uuidFor } from "../../core/render";
+
+/** The Ceph cluster as its clients see it, be it the cloud's own or not. */
+export interface Cluster {
+  readonly conf: string;
+  readonly fsid: string;
+  readonly pools: Readonly<Record<"images" | "vms" | "volumes", string>>;
+  readonly users: Readonly<Record<"cinder" | "glance", string>>;
+  readonly tiers: readonly Readonly<Record<"deviceClass" | "name" | "pool", string>>[];
+}
+
+/** An existing cluster may run on the same hosts, and /etc/ceph/ceph.conf is then its own. */
+export const EXTERNAL_CONF = "/etc/ceph/openstack-ha/ceph.conf";
+
+export function clusterOf(cloud: Cloud): Cluster {
+  const { external, tiers } = cloud.ceph;
+  return {
+    conf: external ? EXTERNAL_CONF : "/etc/ceph/ceph.conf",
+    fsid: uuidFor(cloud, "ceph"),
+    pools: { images: "images", vms: "vms", volumes: "volumes" },
+    users: { cinder: "cinder", glance: "glance" },
+    ...external,
+    tiers: tiers.map(({ name, deviceClass = name, pool = `volumes-${name}` }) => ({
+      deviceClass,
+      name,
+      pool,
+    })),
+  };
+}
+
+/** What each user may do. `profile rbd` is Ceph's own for block devices. */
+export function capabilities(cloud: Cloud): Record<keyof Cluster["users"], Record<string, string>> {
+  const { pools, tiers } = clusterOf(cloud);
+  const writes = (pool: string): string => `profile rbd pool=${pool}`;
+  const written = [pools.volumes, pools.vms, ...tiers.map(({ pool }) => pool)];
+  return {
+    cinder: {
+      mon: "profile rbd",
+      mgr: "profile rbd",
+      osd: [...written.map(writes), `profile rbd-read-only pool=${pools.images}`].join(", "),
+    },
+    glance: { mon: "profile rbd", mgr: writes(pools.images), osd: writes(pools.images) },
+  };
+}
+
+/** The options of `rbd` for Cinder's user. */
+export function rbdOptions(cloud: Cloud): string[] {
+  const { conf, users } = clusterOf(cloud);
+  return [...(cloud.ceph.external ? ["--conf", conf] : []), "--id", users.cinder];
+}

@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# ceph, verify: each pool is on the OSDs of its device class. Without classes, rules that an operator has chosen stay.
+
+ceph() { timeout 30 ceph "$@" </dev/null; }
+
+# shellcheck source=racks.sh
+. /usr/local/lib/openstack-ha/ceph/racks.sh
+
+over=$(param failure_domain)
+
+# place_pool POOL CLASS
+place_pool() {
+  local places
+  places=$(ceph osd crush tree --show-shadow --format json | jq --arg type "$over" --arg class "~$2" '
+    .nodes | INDEX(.id) as $all | def has_osd: (.crush_weight // 0) > 0 or any(.children[]?; $all[tostring] | has_osd);
+    map(select(.type == $type and (.name | endswith($class)) and has_osd)) | length')
+  ((places >= $(param size))) ||
+    fail "expected OSDs of the class $2 in $(param size) ${over}s for the pool $1, got $places. Fix: see \`ceph osd tree\`, and correct deviceClass or hosts[].osds"
+  class_over "$1" "$2" "$over"
+}
+
+if [[ $(param leads) == true ]]; then
+  declare -A classes=()
+  while read -r pool class; do classes[$pool]=$class; done < <(param classes)
+  # Ceph's autoscaler stops while one pool spans the classes of others.
+  classes[.mgr]=${classes[images]:-}
+  plain=replicated_rule
+  [[ $over == host ]] || plain=$RACK_RULE
+  rules=$({ ceph osd crush rule dump && ceph_pools; } | jq -rs '(.[0] | INDEX(.rule_id)) as $all | .[1][] | "\($all["\(.crush_rule)"].rule_name) \(.pool_name)"')
+  while read -r rule pool; do
+    class=${classes[$pool]:-}
+    if [[ -n $class && $rule != "$CLASS_RULE-$class-$over" ]]; then
+      change "pool $pool on $class" place_pool "$pool" "$class"
+    elif [[ -z ${classes[images]:-} && $rule == "$CLASS_RULE"-* ]]; then
+      change "pool $pool on all OSDs" ceph osd pool set "$pool" crush_rule "$plain"
+    fi
+  done <<<"$rules"
+fi
