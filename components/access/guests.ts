@@ -152,8 +152,8 @@ export class Guests {
     return this.bootNamed(this.name(what), SMALLEST, host);
   }
 
-  /** The same under a name without the prefix: clear() leaves it alone. */
-  async bootNamed(name: string, size: string, host?: string): Promise<Guest> {
+  /** A server in any network, without a floating address. Its id, as soon as it runs. */
+  async create(name: string, size: string, network: string, host?: string): Promise<string> {
     const { api } = this;
     const image = await api.offered("image", "/v2/images?name=test", "images", "test");
     const flavors = await api.get<Named[]>(COMPUTE, "/flavors", "flavors");
@@ -169,12 +169,19 @@ export class Guests {
         imageRef: image.id,
         flavorRef: flavor.id,
         key_name: this.name("key"),
-        networks: [{ uuid: this.network }],
+        networks: [{ uuid: network }],
         security_groups: [{ name: this.name("group") }],
         ...(host ? { host } : {}),
       },
     });
     await this.isActive(server.id);
+    return server.id;
+  }
+
+  /** Like `boot`, under a name without the prefix: clear() leaves it alone. */
+  async bootNamed(name: string, size: string, host?: string): Promise<Guest> {
+    const { api } = this;
+    const server = { id: await this.create(name, size, this.network, host) };
     const [port] = await api.get<Named[]>(NETWORK, `/v2.0/ports?device_id=${server.id}`, "ports");
     const address = await api.post<Json>(NETWORK, "/v2.0/floatingips", "floatingip", {
       floatingip: {

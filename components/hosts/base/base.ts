@@ -37,11 +37,11 @@ export const base: Service = {
           "/etc/hosts": { content: etcHosts(target.cloud) },
 
           "/etc/sysctl.d/90-openstack-ha.conf": {
-            // A lab's hosts have the machine's kernel.
+            // A container has its machine's kernel.
             content: lines(
               ...SYSCTL,
               ...tcpLimits(target),
-              ...(target.cloud.backend === "lab" ? [] : [REBOOT]),
+              ...(target.host.confinesGuests ? [REBOOT] : []),
             ),
           },
         },

@@ -6,6 +6,9 @@ import { setTimeout } from "node:timers/promises";
 import { withoutSecrets } from "../../../cli/project/room";
 import { ROOT, cloudFolder } from "../../../components/core/paths";
 
+/** Leave the stack after the tests, and use it again in the next run. */
+const KEEP = process.env.KEEP_LAB === "1";
+
 /** The file of a committed stack without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
 export function committed(prefix: string, stack = "dev", ownPrefix = "10.77."): string {
   const text = fs.readFileSync(path.join(ROOT, `Pulumi.${stack}.yaml`), "utf8");
@@ -21,6 +24,8 @@ export class Scratch {
   console = "";
   /** Its file. */
   readonly config: string;
+  /** It is left from an earlier run. */
+  readonly isKept: boolean;
   private readonly backend: string;
   private readonly environment: NodeJS.ProcessEnv;
 
@@ -30,8 +35,10 @@ export class Scratch {
     text: string,
   ) {
     this.config = path.join(ROOT, `Pulumi.${stack}.yaml`);
-    this.backend = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-backend-"));
-    fs.writeFileSync(this.config, text);
+    const prefix = path.join(os.tmpdir(), "openstack-ha-backend-");
+    this.backend = KEEP ? prefix + stack : fs.mkdtempSync(prefix);
+    this.isKept = KEEP && fs.mkdirSync(this.backend, { recursive: true }) === undefined;
+    if (!this.isKept) fs.writeFileSync(this.config, text);
     this.environment = {
       ...process.env,
       STACK: stack,
@@ -91,6 +98,7 @@ export class Scratch {
    * @throws Error if that failed: what is left would spoil the next one of the same name.
    */
   async dispose(): Promise<void> {
+    if (KEEP) return;
     const status = await this.cloud("destroy", "--yes");
     if (status !== 0)
       throw new Error(
