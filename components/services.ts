@@ -26,6 +26,8 @@ import { memcached } from "./shared/memcached/memcached";
 import { rabbitmq } from "./shared/rabbitmq/rabbitmq";
 import { type Carrier, runsOn } from "./core/runs-on";
 import { cinderBackends } from "./openstack/cinder-backends/cinder-backends";
+import { ldap } from "./openstack/ldap/ldap";
+import { openid } from "./openstack/openid/openid";
 
 export { hostsRunning } from "./core/runs-on";
 
@@ -39,6 +41,8 @@ const ALL = {
   rabbitmq,
   memcached,
   keystone,
+  ldap,
+  openid,
   "ceph-client": cephClient,
   ceph,
   glance,

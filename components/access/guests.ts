@@ -72,25 +72,11 @@ export class Guests {
     return `${this.prefix}-${what}`;
   }
 
-  /** Network, router, security group and key for the servers, as far as they are missing. */
-  async prepare(): Promise<void> {
+  /** Security group and key for the servers, as far as they are missing. */
+  async prepareAccess(): Promise<void> {
     const { api, key } = this;
     if (!fs.existsSync(key))
       execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
-    const external =
-      (await api.offered(NETWORK, "/v2.0/networks?name=external", "networks", "external")) ??
-      (
-        await api.get<Thing[]>(
-          NETWORK,
-          "/v2.0/networks?router:external=true&sort_key=name&sort_dir=asc",
-          "networks",
-        )
-      ).find((each) => api.owns(each));
-    if (!external)
-      throw new Error(
-        "expected an external network, got none. Fix: set networks.external and content.enabled, or providerNetworks",
-      );
-    this.external = external.id;
     // It may be an earlier one, of another machine.
     await api.remove(COMPUTE, `/os-keypairs/${this.name("key")}`);
     await api.post(COMPUTE, "/os-keypairs", "keypair", {
@@ -111,6 +97,26 @@ export class Guests {
         }),
       );
     }
+  }
+
+  /** The same, and a network with a router. */
+  async prepare(): Promise<void> {
+    const { api } = this;
+    const external =
+      (await api.offered(NETWORK, "/v2.0/networks?name=external", "networks", "external")) ??
+      (
+        await api.get<Thing[]>(
+          NETWORK,
+          "/v2.0/networks?router:external=true&sort_key=name&sort_dir=asc",
+          "networks",
+        )
+      ).find((each) => api.owns(each));
+    if (!external)
+      throw new Error(
+        "expected an external network, got none. Fix: set networks.external and content.enabled, or providerNetworks",
+      );
+    this.external = external.id;
+    await this.prepareAccess();
     this.network = await this.ensure("network", "network", {});
     const subnet = await this.ensure("subnet", "subnet", {
       network_id: this.network,
@@ -319,7 +325,7 @@ export class Guests {
     const isAddress = ({ description }: Thing): boolean => description === this.name("address");
     await api.removeAll(NETWORK, "/v2.0/floatingips", "floatingips", isAddress, project);
     await api.removeAll(COMPUTE, "/servers", "servers", isOurs);
-    await api.removeAll(VOLUME, "/volumes", "volumes", isOurs);
+    if (api.offers(VOLUME)) await api.removeAll(VOLUME, "/volumes", "volumes", isOurs);
     const subnets = await api.get<Named[]>(NETWORK, `/v2.0/subnets${project}`, "subnets");
     const routers = await api.get<Named[]>(NETWORK, `/v2.0/routers${project}`, "routers");
     for (const router of routers.filter(isOurs)) {

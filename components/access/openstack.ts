@@ -127,6 +127,10 @@ export class OpenStack {
     return this.token.project.id;
   }
 
+  offers(type: string): boolean {
+    return this.token.catalog.some((entry) => entry.type === type);
+  }
+
   /** Where a service of the catalogue is, by its type. */
   endpoint(type: string): string {
     const { vip = "public" } = this.login;

@@ -18,6 +18,8 @@ import { options as memcached } from "../shared/memcached/options";
 import { options as rabbitmq } from "../shared/rabbitmq/options";
 import type { ServiceOptions } from "./service-options";
 import { options as cinderBackends } from "../openstack/cinder-backends/options";
+import { options as ldap } from "../openstack/ldap/options";
+import { options as openid } from "../openstack/openid/options";
 
 /** The options.ts of every service that has one, in the order of components/services.ts. */
 export const SERVICE_OPTIONS = {
@@ -27,6 +29,8 @@ export const SERVICE_OPTIONS = {
   rabbitmq,
   memcached,
   keystone,
+  ldap,
+  openid,
   ceph,
   glance,
   placement,

@@ -12,7 +12,9 @@ const USUAL_OVERFLOW = 10;
 export function checkConnections(candidate: Candidate, report: Report, warn: Report): void {
   const { hosts, allHosts } = candidate;
   const used = [
-    ...Object.keys(serviceBlocks),
+    ...Object.entries(serviceBlocks).flatMap(([name, block]) =>
+      block.def.type === "optional" ? [] : name,
+    ),
     "services",
     "workers",
   ] as (keyof Candidate["settings"])[];

@@ -8,14 +8,16 @@ export function backendSecret(backend: string, option: string): string {
 
 export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
 
-interface Users extends Partial<Pick<Cloud, "volumeBackends">> {
+interface Users extends Partial<Pick<Cloud, "ldap" | "openid" | "volumeBackends">> {
   readonly ceph?: Pick<Cloud["ceph"], "external">;
 }
 
 /** Those that a cloud needs, besides the passwords of BMCs. */
-export function givenSecrets({ ceph, volumeBackends = [] }: Users): string[] {
+export function givenSecrets({ ceph, ldap, openid, volumeBackends = [] }: Users): string[] {
   return [
     ...(ceph?.external ? CEPH_KEYS : []),
+    ...(ldap?.bindDn ? ["ldap-bind"] : []),
+    ...(openid ? ["openid-client"] : []),
     ...volumeBackends.flatMap(({ name, secrets }) =>
       secrets.map((option) => backendSecret(name, option)),
     ),

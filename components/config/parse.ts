@@ -33,6 +33,7 @@ import {
   type Shape,
   shapeOf,
 } from "./layout";
+import { withAuthority } from "./login";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -165,6 +166,8 @@ function complete(
     physicalNetworks,
     networks,
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
+    ...(settings.ldap && { ldap: withAuthority(settings.ldap, texts) }),
+    ...(settings.openid && { openid: withAuthority(settings.openid, texts) }),
     hosts: settings.hosts
       .map((host) => hostConfig(host, bases, settings, shape))
       .sort((a, b) => a.id - b.id),

@@ -143,3 +143,8 @@ export const iniOptions = z
         "a configuration file can't hold one of these; use letters, digits and underscores for names, and one line for values",
     },
   );
+
+/** A domain of Keystone for users of another system. */
+export const userDomain = plainName(40).refine((name) => name !== "default" && name !== "heat", {
+  error: "the cloud's own accounts are in this domain; choose another name",
+});

@@ -17,6 +17,7 @@ import { checkGroups } from "./groups";
 import { checkProviders } from "./providers";
 import { flawOf, givenSecrets } from "./given-secrets";
 import { checkBackends } from "./backends";
+import { checkLogin } from "./login";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -45,6 +46,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkHeartbeats(candidate, warn);
   checkPasswordHashes(candidate, report);
   checkTls(candidate, report);
+  checkLogin(candidate, report, warn);
   checkSecrets(candidate, report);
   checkFormer(candidate, report);
   return { mistakes, warnings };

@@ -41,11 +41,13 @@ export function withFiles(raw: Options, folder = process.cwd(), edited?: unknown
 
 /** What cannot be read is named by the rules, as missing. */
 function certificates(
-  { tls }: Readonly<Record<string, unknown>>,
+  { ldap, openid, tls }: Readonly<Record<string, unknown>>,
   folder: string,
 ): Record<string, string> {
-  if (!isMap(tls)) return {};
-  const paths = [tls.certificate, tls.authority].filter((value) => typeof value === "string");
+  const paths = [tls, ldap, openid]
+    .filter(isMap)
+    .flatMap((each) => [each.certificate, each.authority])
+    .filter((value) => typeof value === "string");
   return Object.fromEntries(
     paths.flatMap((name) => {
       try {

@@ -79,7 +79,7 @@ function issuerOf({ issuer }: X509Certificate): string {
 }
 
 /** The certificates of a file; none where it is refused. */
-function read(
+export function read(
   option: string,
   file: string,
   texts: Candidate["texts"],

@@ -12,6 +12,11 @@ export interface Frontend {
   /** The unit that answers. The watchdog restarts it if it hangs. */
   readonly unit?: string | undefined;
   readonly vips: readonly ("internal" | "public")[];
+  /** Instead of a port at the VIPs, it gets these paths of another frontend. */
+  readonly behind?: {
+    readonly frontend: string;
+    readonly paths: (cloud: Cloud) => readonly string[];
+  };
   readonly mode: "http" | "tcp";
   /** HTTP path that answers 200 when the server can do its work. */
   readonly check: string;

@@ -52,6 +52,7 @@ function withOnlyLayout(cloud: Cloud): Cloud {
 export function refusals(before: Cloud, now: Cloud): string[] {
   const ofCloud = [
     ...ofNetworks(before, now),
+    ...ofLogin(before, now),
     ...(hasCompute(before.hosts) ? ofStorage(before, now) : []),
   ];
   if (ofCloud.length > 0) return ofCloud;
@@ -105,6 +106,19 @@ function ofNetworks(before: Cloud, now: Cloud): string[] {
       );
   }
   return found;
+}
+
+function ofLogin(before: Cloud, now: Cloud): string[] {
+  const names = {
+    "ldap.domain": [before.ldap?.domain, now.ldap?.domain],
+    "openid.name": [before.openid?.name, now.openid?.name],
+  };
+  return Object.entries(names)
+    .filter(([, [was, is]]) => was && is && was !== is)
+    .map(
+      ([option, [was]]) =>
+        `${option}: under another name, its users would lose their roles and keys. Fix: set it to ${was!}`,
+    );
 }
 
 function ofStorage(before: Cloud, now: Cloud): string[] {

@@ -51,9 +51,11 @@ function trusted(certificate: string): string {
   return `--ignore-certificate-errors-spki-list=${hash}`;
 }
 
-/** @throws Error with the page, what was expected there, and what it shows. */
-export async function visit(plan: Visit): Promise<void> {
-  const browser = await puppeteer.launch({
+export function launchBrowser(
+  plan: Pick<Visit, "certificate">,
+  ...more: string[]
+): Promise<Browser> {
+  return puppeteer.launch({
     executablePath: findChromium(),
     headless: true,
     timeout: TIMEOUT,
@@ -62,6 +64,7 @@ export async function visit(plan: Visit): Promise<void> {
     args: [
       // The cloud is asked directly.
       "--no-proxy-server",
+      ...more,
       // A small machine's /dev/shm is too small for it.
       "--disable-dev-shm-usage",
       ...(plan.certificate === undefined ? [] : [trusted(plan.certificate)]),
@@ -69,6 +72,11 @@ export async function visit(plan: Visit): Promise<void> {
       ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
     ],
   });
+}
+
+/** @throws Error with the page, what was expected there, and what it shows. */
+export async function visit(plan: Visit): Promise<void> {
+  const browser = await launchBrowser(plan);
   try {
     const page = await browser.newPage();
     page.setDefaultTimeout(TIMEOUT);

@@ -1,15 +1,10 @@
 import { spawn } from "node:child_process";
 import * as path from "node:path";
-import test, { type ExecutionContext } from "ava";
-import { type Guest, Guests } from "../../components/access/guests";
-import {
-  eventually,
-  type Json,
-  type OpenStack,
-  type Thing,
-} from "../../components/access/openstack";
+import test from "ava";
+import type { Guest } from "../../components/access/guests";
+import { eventually, type Json } from "../../components/access/openstack";
 import { power, printed, run, seconds, sleep, untilHealthy, vipHolder } from "../support/lab";
-import { hostOf, Site } from "./support/site";
+import { hostOf, Site, addressesOf, bootIn, liveMigrate, named, tenant } from "./support/site";
 
 // Three hosts with all roles. One network has the hosts, both VIPs, tunnels, Ceph and the floating IPs. The tests run in order.
 
@@ -43,49 +38,6 @@ const site = new Site("threetest", {
 
 test.after.always(() => site.dispose());
 
-async function tenant(t: ExecutionContext): Promise<{ api: OpenStack; guests: Guests }> {
-  const api = await site.admin();
-  const guests = new Guests(api, "site");
-  await guests.clear();
-  await guests.prepare();
-  t.teardown(async () => {
-    await guests.clear();
-    guests.close();
-  });
-  return { api, guests };
-}
-
-const named = async (api: OpenStack, kind: string, name: string): Promise<string> =>
-  (await api.get<Thing[]>("network", `/v2.0/${kind}?name=${name}`, kind))[0]!.id;
-
-async function addressesOf(api: OpenStack, id: string): Promise<string[]> {
-  const [port] = await api.get<{ fixed_ips: { ip_address: string }[] }[]>(
-    "network",
-    `/v2.0/ports?device_id=${id}`,
-    "ports",
-  );
-  return port!.fixed_ips.map((each) => each.ip_address).sort();
-}
-
-async function bootInVlan(
-  api: OpenStack,
-  guests: Guests,
-  vlan: number,
-  host: string,
-): Promise<Guest> {
-  const name = `site-${vlan}-${host}`;
-  const id = await guests.create(
-    name,
-    "m1.nano",
-    await named(api, "networks", `vlan${vlan}`),
-    host,
-  );
-  const guest = { id, name, floating: (await addressesOf(api, id))[0]! };
-  // It has its address from DHCP, and its key from the metadata service.
-  await guests.reached(guest);
-  return guest;
-}
-
 /** The ids of all servers that run on the hosts that answer. */
 async function running(): Promise<string[]> {
   const lists = await Promise.allSettled(HOSTS.map((host) => site.on(host, "virsh list --uuid")));
@@ -102,7 +54,7 @@ test.serial("they become a healthy cloud, and keep their names", async (t) => {
 test.serial(
   "a server has IPv6, reaches only the public APIs, and can't pose as a host",
   async (t) => {
-    const { api, guests } = await tenant(t);
+    const { api, guests } = await tenant(t, site);
     const subnet = await api.post<Json>("network", "/v2.0/subnets", "subnet", {
       subnet: {
         name: "site-six",
@@ -168,11 +120,11 @@ test.serial("servers in two VLANs get DHCP and metadata, migrate, and stay apart
     );
     t.teardown(() => void port.stdin.end());
   }
-  const { api, guests } = await tenant(t);
+  const { api, guests } = await tenant(t, site);
   const [first, second, other] = await Promise.all([
-    bootInVlan(api, guests, 101, "one"),
-    bootInVlan(api, guests, 101, "two"),
-    bootInVlan(api, guests, 102, "two"),
+    bootIn(api, guests, "vlan101", "one"),
+    bootIn(api, guests, "vlan101", "two"),
+    bootIn(api, guests, "vlan102", "two"),
   ]);
   const onLink = (to: Guest): Promise<string> =>
     guests.ssh(
@@ -194,16 +146,13 @@ test.serial("servers in two VLANs get DHCP and metadata, migrate, and stay apart
   const bootId = (): Promise<string> =>
     guests.ssh(first.floating, "cat /proc/sys/kernel/random/boot_id");
   const before = await bootId();
-  await api.ask("POST", "compute", `/servers/${first.id}/action`, {
-    "os-migrateLive": { host: HOSTS[2], block_migration: "auto" },
-  });
-  await guests.isActive(first.id);
+  await liveMigrate(api, guests, first, HOSTS[2]);
   t.is(await hostOf(api, first), HOSTS[2]);
   t.is(await bootId(), before);
 });
 
 test.serial("a gateway without a link gives up its routers, and keeps its servers", async (t) => {
-  const { api, guests } = await tenant(t);
+  const { api, guests } = await tenant(t, site);
   const router = await named(api, "routers", "site-router");
   const gateway = (not = ""): Promise<string> =>
     eventually("a gateway", 120, async () => {
@@ -240,7 +189,7 @@ test.serial("a gateway without a link gives up its routers, and keeps its server
 test.serial(
   "the VIP's holder loses power: it is fenced once, and each server runs once",
   async (t) => {
-    const { api, guests } = await tenant(t);
+    const { api, guests } = await tenant(t, site);
     const victim = await vipHolder(site.lab);
     const survivor = HOSTS.find((each) => each !== victim)!;
     const servers = await Promise.all([
@@ -298,7 +247,7 @@ test.serial("it passes the smoke tests of Tempest", async (t) => {
 });
 
 test.serial("a host is drained, replaced and rebooted, and a server keeps running", async (t) => {
-  const { api, guests } = await tenant(t);
+  const { api, guests } = await tenant(t, site);
   const server = await guests.boot("server", "two");
   await guests.reached(server);
   await guests.ssh(server.floating, "echo kept >/tmp/note");
@@ -312,6 +261,39 @@ test.serial("a host is drained, replaced and rebooted, and a server keeps runnin
   await printed(`host reboot ${await hostOf(api, server)}`);
   t.is(await guests.ssh(server.floating, "cat /tmp/note"), "kept\n");
 });
+
+test.serial(
+  "the cloud gets a tier and a backend, whose service moves between controllers",
+  async (t) => {
+    const deviceClass = await site.on("one", "ceph osd crush get-device-class osd.0");
+    const options = { rbd_pool: "vms", rbd_user: "cinder", rbd_ceph_conf: "/etc/ceph/ceph.conf" };
+    t.is(
+      await site.up({
+        ceph: { deviceClass, tiers: [{ name: "fast", deviceClass }] },
+        volumeBackends: [{ name: "other", driver: "cinder.volume.drivers.rbd.RBDDriver", options }],
+      }),
+      0,
+    );
+    const { api, guests } = await tenant(t, site);
+    const [fast, other] = [
+      await guests.volume("fast", "fast"),
+      await guests.volume("other", "other"),
+    ];
+    t.is(await site.on("one", "rbd ls volumes-fast"), `volume-${fast}`);
+    const resource = (verb: string): Promise<string> =>
+      site.on(
+        "one",
+        `crm_resource --resource cinder-backends --quiet --${verb} && crm_resource --wait`,
+      );
+    const first = await resource("locate");
+    await resource("ban");
+    await resource("clear");
+    t.not(await resource("locate"), first);
+    await api.ask("POST", "volumev3", `/volumes/${other}/action`, { "os-extend": { new_size: 2 } });
+    await guests.volumeIs(other, "available");
+    t.regex(await site.on("one", `rbd info vms/volume-${other}`), /size 2 GiB/);
+  },
+);
 
 test.serial("nothing has drifted", async (t) => {
   t.is(await site.cloud("drift"), 0);

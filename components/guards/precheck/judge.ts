@@ -46,7 +46,7 @@ const CLOCK_TOLERANCE = 5;
 /** MiB for packages, logs and a small database. */
 const LEAST_FREE_MIB = 4096;
 /** GiB; Ceph's metadata alone takes some. */
-const LEAST_DISK_GIB = 10;
+export const LEAST_DISK_GIB = 10;
 const GIB = 2 ** 30;
 
 /** Notes a finding of a check. An option that begins with a dot is one of the host that the check looks at. */

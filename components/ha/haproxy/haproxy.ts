@@ -107,7 +107,7 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
   const { databaseCheckSeconds, proxyConnectSeconds } = timeoutsOf(cloud);
   const sections = services.flatMap((service) =>
     (service.frontends ?? []).flatMap((frontend) => [
-      listen(cloud, service, frontend),
+      listen(cloud, service, frontend, routes(cloud, services, frontend)),
       ...(frontend.singleWriter
         ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
         : []),
@@ -146,7 +146,22 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
   ].join("\n\n")}\n`;
 }
 
-function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
+function routes(cloud: Cloud, services: readonly Service[], from: Frontend): string[] {
+  return services
+    .flatMap(({ frontends = [] }) => frontends)
+    .flatMap(({ behind, name }) =>
+      behind?.frontend === from.name
+        ? [`use_backend ${name} if { path ${behind.paths(cloud).join(" ")} }`]
+        : [],
+    );
+}
+
+function listen(
+  cloud: Cloud,
+  service: Service,
+  frontend: Frontend,
+  toOthers: readonly string[],
+): string {
   // Every 500 ms the checks took most of a core at rest.
   const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
   const pace = frontend.costlyCheck
@@ -154,7 +169,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
     : `inter ${inter}ms`;
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;
-  return section(`listen ${frontend.name}`, [
+  return section(`${frontend.behind ? "backend" : "listen"} ${frontend.name}`, [
     `mode ${frontend.mode}`,
     ...frontend.vips.flatMap((vip) => binds(cloud, frontend, vip)),
     ...(cloud.tls && frontend.vips.includes("public") ? tellOfTls(cloud, frontend) : []),
@@ -169,7 +184,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
     ...(frontend.mode === "http"
       ? [
           "option forwardfor",
-          "option httplog",
+          ...(frontend.behind ? [] : ["option httplog"]),
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
           `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? `${10 * cloud.timeFactor}s`}`,
@@ -193,6 +208,7 @@ function listen(cloud: Cloud, service: Service, frontend: Frontend): string {
         ]
       : ["option tcplog", "option clitcpka"]),
     ...(frontend.singleWriter ? awaitWriter(cloud) : []),
+    ...toOthers,
     "option httpchk",
     `http-check send ${check}`,
     "http-check expect status 200",

@@ -121,6 +121,7 @@ function settings(cloud: Cloud): string {
       .join(", ")}]`,
     `OPENSTACK_KEYSTONE_URL = "${keystoneUrl(cloud, "internal")}"`,
     'OPENSTACK_ENDPOINT_TYPE = "internalURL"',
+    ...companyLogin(cloud),
     // Sessions outlive the controller that began them.
     'SESSION_ENGINE = "django.contrib.sessions.backends.db"',
     "DATABASES = {",
@@ -152,6 +153,30 @@ function settings(cloud: Cloud): string {
       : // A browser would not send them back in clear.
         ["CSRF_COOKIE_SECURE = False", "SESSION_COOKIE_SECURE = False"]),
   );
+}
+
+function companyLogin(cloud: Cloud): string[] {
+  const { ldap, openid } = cloud;
+  return [
+    ...(ldap
+      ? [
+          "OPENSTACK_KEYSTONE_MULTIDOMAIN_SUPPORT = True",
+          "OPENSTACK_KEYSTONE_DOMAIN_DROPDOWN = True",
+          `OPENSTACK_KEYSTONE_DOMAIN_CHOICES = [("${ldap.domain}", "${ldap.domain}"), ("Default", "Default")]`,
+        ]
+      : []),
+    ...(openid
+      ? [
+          "WEBSSO_ENABLED = True",
+          `WEBSSO_CHOICES = [("openid", ${JSON.stringify(openid.title)}), ("credentials", "User name and password")]`,
+          'WEBSSO_INITIAL_CHOICE = "openid"',
+          `WEBSSO_IDP_MAPPING = {"openid": ("${openid.name}", "openid")}`,
+          `WEBSSO_KEYSTONE_URL = "${keystoneUrl(cloud, "public")}"`,
+          // Or it would send the token to any server that the browser names.
+          "WEBSSO_USE_HTTP_REFERER = False",
+        ]
+      : []),
+  ];
 }
 
 function site(cloud: Cloud): string {

@@ -13,7 +13,7 @@ import {
   uwsgiDropIn,
   uwsgiIni,
 } from "../oslo";
-import { hostUrl } from "../../core/url";
+import { hostUrl, dashboardUrl } from "../../core/url";
 
 const CONF = "/etc/keystone";
 const OWNED = { owner: "keystone", group: "keystone" } as const;
@@ -179,8 +179,19 @@ function keystoneConf(cloud: Cloud): IniSections {
       max_active_keys: keystone.fernet.maxActiveKeys,
     },
     // bcrypt reads no more of a password; saying so keeps Keystone from warning of it at each login.
-    identity: { max_password_length: 72, password_hash_rounds: keystone.passwordHashRounds },
+    identity: {
+      ...(cloud.ldap && { domain_specific_drivers_enabled: true }),
+      max_password_length: 72,
+      password_hash_rounds: keystone.passwordHashRounds,
+    },
     oslo_middleware: { enable_proxy_headers_parsing: true },
     token: { provider: "fernet" },
+    ...(cloud.openid && {
+      auth: { methods: "password,token,oauth1,application_credential,openid" },
+      federation: {
+        remote_id_attribute: "OIDC-iss",
+        trusted_dashboard: `${dashboardUrl(cloud)}auth/websso/`,
+      },
+    }),
   };
 }

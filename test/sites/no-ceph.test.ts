@@ -1,0 +1,227 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import test, { type ExecutionContext } from "ava";
+import type { Page } from "puppeteer-core";
+import { eventually, ignoring, type Thing } from "../../components/access/openstack";
+import { cloudFolder } from "../../components/core/paths";
+import { launchBrowser } from "../cloud/dashboard";
+import { power, untilHealthy } from "../support/lab";
+import {
+  makeCertificate,
+  PASSWORD,
+  SECRET,
+  startDirectory,
+  startProvider,
+  SUFFIX,
+} from "./support/company";
+import {
+  bootIn,
+  hostOf,
+  liveMigrate,
+  readNote,
+  Site,
+  smallSite,
+  tenant,
+  writeNote,
+} from "./support/site";
+
+// A cloud with local disks, and without Ceph and Cinder. Then it gets a company's logins. The tests run in order.
+
+const site = new Site("localtest", {
+  ...smallSite("10.94"),
+  ceph: { enabled: false },
+  glance: { folder: "/var/lib/glance/shared" },
+});
+const FOLDER = cloudFolder(site.stack);
+const MACHINE = "10.94.0.1";
+const DIRECTORY = `ldap://${MACHINE}:3890`;
+const ISSUER = `https://${MACHINE}:8443`;
+const KEYSTONE = "http://10.94.0.10:5000/v3";
+const CLI = `openstack --os-auth-url ${KEYSTONE} --os-project-name demo --os-project-domain-name Default network list -f value -c Name`;
+
+let provider: Awaited<ReturnType<typeof startProvider>> | undefined;
+let stopDirectory: (() => void) | undefined;
+
+test.after.always(async () => {
+  provider?.stop();
+  stopDirectory?.();
+  await site.dispose();
+});
+
+test.serial("a cloud without Ceph is healthy", async (t) => {
+  t.is(await site.up(), 0);
+  t.false((await site.admin()).offers("volumev3"));
+});
+
+test.serial("a local disk migrates with its server, which waits for its dead host", async (t) => {
+  const { api, guests } = await tenant(t, site);
+  const server = await bootIn(api, guests, "office", "cmp1");
+  await guests.ssh(server.floating, writeNote("/dev/vda"));
+  await liveMigrate(api, guests, server, "cmp2");
+  await power(site.lab, "off", "cmp2");
+  await guests.reached(server);
+  t.regex(
+    await site.on("ctl", "journalctl --unit openstack-ha-instances"),
+    new RegExp(`${server.id} stays: no other host has its disks`),
+  );
+  t.is(await hostOf(api, server), "cmp2");
+  t.is(await guests.ssh(server.floating, readNote("/dev/vda")), "kept");
+  await untilHealthy(site.lab, 300);
+});
+
+test.serial("a provider port can be a Linux bridge with an address of the host", async (t) => {
+  await site.on(
+    "cmp1",
+    `set -e; ovs-vsctl del-port prv1; ip link set prv1 down; ip link set prv1 name cable0
+    ip link add prv1 up type bridge; ip link set cable0 master prv1 up; ip address add 10.94.1.254/24 dev prv1`,
+  );
+  t.is(await site.cloud("drift", "--repair", "--yes"), 0);
+  const { api, guests } = await tenant(t, site);
+  const server = await bootIn(api, guests, "office", "cmp1");
+  t.regex(await guests.ssh(server.floating, "ping -c 2 10.94.1.254"), /bytes from/);
+  await t.throwsAsync(
+    guests.ssh(server.floating, "timeout 5 bash -c 'exec 3<>/dev/tcp/10.94.1.254/22'"),
+  );
+  await site.on("cmp1", "ip link set cable0 down");
+  await t.throwsAsync(untilHealthy(site.lab, 0), { message: /got prv1 without one/ });
+  await site.on("cmp1", "ip link set cable0 up");
+});
+
+test.serial("login: the running cloud gets LDAP and OpenID", async (t) => {
+  makeCertificate(FOLDER, MACHINE);
+  stopDirectory = startDirectory(FOLDER, DIRECTORY);
+  provider = await startProvider(FOLDER, ISSUER, `${KEYSTONE}/redirect_uri`);
+  for (const name of ["ldap-bind", "openid-client"]) await site.setSecret(name, SECRET);
+  const authority = `.cloud/${site.stack}/company.pem`;
+  t.is(
+    await site.up({
+      ldap: { urls: [DIRECTORY], authority, bindDn: `cn=keystone,${SUFFIX}`, users: SUFFIX },
+      openid: { issuer: ISSUER, authority, clientId: "openstack", cliClientId: "cli" },
+    }),
+    0,
+  );
+  const api = await site.admin();
+  const id = async (kind: string, name: string): Promise<string> =>
+    (await api.get<Thing[]>("identity", `/${kind}?name=${name}`, kind))[0]!.id;
+  const group = { name: "research", domain_id: await id("domains", "sso") };
+  await ignoring(409, () => api.post("identity", "/groups", "group", { group }));
+  for (const domain of ["company", "sso"]) {
+    const members = await id("groups", `research&domain_id=${await id("domains", domain)}`);
+    await api.ask(
+      "PUT",
+      "identity",
+      `/projects/${await id("projects", "demo")}/groups/${members}/roles/${await id("roles", "member")}`,
+    );
+  }
+});
+
+async function browse(t: ExecutionContext, url: string): Promise<Page> {
+  const certificate = fs.readFileSync(path.join(FOLDER, "company.pem"), "utf8");
+  // The provider's pages name fonts on the Internet.
+  const browser = await launchBrowser(
+    { certificate },
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 10.94.0.*",
+  );
+  t.teardown(() => browser.close());
+  const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
+  await page.goto(url, { waitUntil: "networkidle0" });
+  return page;
+}
+
+const submit = (page: Page): Promise<unknown> =>
+  Promise.all([
+    page.waitForNavigation({ waitUntil: "networkidle0" }),
+    page.click('button[type="submit"]'),
+  ]);
+const textOf = async (page: Page): Promise<string> =>
+  String(await page.evaluate("document.body.innerText"));
+
+async function atProvider(page: Page): Promise<void> {
+  await page.type("[name=login]", "member");
+  await page.type("[name=password]", PASSWORD);
+  await submit(page);
+  // Its page for consent.
+  await submit(page);
+}
+
+test.serial("login: LDAP in a browser and on the command line", async (t) => {
+  const page = await browse(t, "http://10.94.0.10/horizon/");
+  await page.select("#id_auth_type", "credentials");
+  await page.type("#id_username", "member");
+  await page.type("#id_password", PASSWORD);
+  await page.screenshot({ path: path.join(FOLDER, "login.png") });
+  await submit(page);
+  t.regex(await textOf(page), /demo.*member.*Limit Summary/s);
+  const withPassword = (password: string): Promise<string> =>
+    site.on(
+      "ctl",
+      `OS_PASSWORD=$(cat) ${CLI} --os-username member --os-user-domain-name company`,
+      password,
+    );
+  t.is(await withPassword(PASSWORD), "office");
+  await t.throwsAsync(withPassword("wrong"), { message: /401/ });
+});
+
+test.serial("login: OpenID in a browser", async (t) => {
+  const page = await browse(t, "http://10.94.0.10/horizon/");
+  await submit(page);
+  await atProvider(page);
+  await page.screenshot({ path: path.join(FOLDER, "openid.png") });
+  t.regex(await textOf(page), /demo.*member.*Limit Summary/s);
+});
+
+test.serial("login: OpenID on the command line", async (t) => {
+  await site.on("ctl", "rm -f /tmp/said");
+  const answer = site.on(
+    "ctl",
+    `${CLI} --os-auth-type v3oidcdeviceauthz --os-identity-provider sso --os-protocol openid --os-client-id cli \
+    --os-access-token-type id_token --os-discovery-endpoint ${ISSUER}/.well-known/openid-configuration --os-cacert /etc/keystone/openid-authority.pem >/tmp/said 2>&1; cat /tmp/said`,
+  );
+  const page = await browse(
+    t,
+    await eventually("a link", 60, () =>
+      site.on("ctl", "grep -o 'https://[^ ]*user_code=[A-Z-]*' /tmp/said"),
+    ),
+  );
+  await submit(page);
+  await atProvider(page);
+  t.regex(await answer, /^office$/m);
+});
+
+test.serial("login: only the provider's tokens for this cloud count", async (t) => {
+  const login = (token: string, end = "", headers = {}): Promise<Response> =>
+    fetch(`${KEYSTONE}/OS-FEDERATION/identity_providers/sso/protocols/openid/auth${end}`, {
+      method: "POST",
+      headers: { Authorization: `Bearer ${token}`, ...headers },
+    });
+  const groups = async (user: string): Promise<unknown[]> => {
+    const { token } = (await (await login(await provider!.idToken(user, "cli"))).json()) as {
+      token: { user: Record<string, { groups: unknown[] }> };
+    };
+    return token.user["OS-FEDERATION"]!.groups;
+  };
+  t.deepEqual(
+    [(await groups("member")).length, await groups("stranger"), await groups("crafty")],
+    [1, [], []],
+  );
+  t.false((await login(await provider!.idToken("member", "wiki"))).ok);
+  const [, claims] = (await provider!.idToken("member", "cli")).split(".");
+  t.false((await login(`${Buffer.from('{"alg":"none"}').toString("base64url")}.${claims!}.`)).ok);
+  const headers = { "OIDC-iss": ISSUER, "OIDC-sub": "member", "OIDC-preferred_username": "member" };
+  for (const end of ["", "/"]) t.false((await login("none", end, headers)).ok);
+});
+
+test.serial("login: nothing has drifted, and both can be removed", async (t) => {
+  t.is(await site.cloud("drift"), 0);
+  t.is(await site.up({ ldap: undefined, openid: undefined }), 0);
+  t.is(await site.on("ctl", "systemctl show -P ActiveState keystone-openid"), "inactive");
+  await t.throwsAsync(
+    site.on(
+      "ctl",
+      `OS_PASSWORD=$(cat) ${CLI} --os-username member --os-user-domain-name company`,
+      PASSWORD,
+    ),
+    { message: /401/ },
+  );
+});
