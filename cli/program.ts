@@ -111,6 +111,23 @@ command("init", "write a site's own project into this folder")
   )
   .option("--keystone-only", "three controllers with Keystone, and no other service")
   .option("--one-host", "one host with all roles, without high availability")
+  .addOption(
+    new Option(
+      "--discover [hosts...]",
+      "describe these servers by SSH, each as [USER@]HOST[:PORT]; it changes nothing on them",
+    )
+      .implies({ backend: "inventory" })
+      .conflicts(["keystoneOnly", "oneHost"]),
+  )
+  .addOption(
+    new Option(
+      "--from-kolla <folder>",
+      "take hosts, roles, VIPs and services from kolla-ansible's inventory and globals.yml",
+    )
+      .implies({ backend: "inventory" })
+      .conflicts(["keystoneOnly", "oneHost"]),
+  )
+  .option("--ssh-config <file>", "for --discover, instead of ~/.ssh/config")
   .option("--name <name>", "the project's name (default: that of the folder)")
   .option(
     "--secrets-provider <url>",

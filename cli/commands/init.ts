@@ -5,8 +5,9 @@ import { pulumi } from "../../components/core/pulumi";
 import { projectFiles, type Site } from "../operations/site";
 import { useToolchain } from "../project/environment";
 import { createSeed } from "../project/state";
+import { describeSite, type Sources } from "../operations/discover";
 
-interface Options {
+interface Options extends Sources {
   readonly backend: Site["backend"];
   readonly keystoneOnly?: boolean;
   readonly oneHost?: boolean;
@@ -17,10 +18,10 @@ interface Options {
 const IGNORED = ["node_modules/", ".cloud/"];
 
 /** Writes a project into the working directory, and creates its first stack. If that fails, it leaves no file. */
-export function run(
+export async function run(
   stack: string,
-  { backend, keystoneOnly = false, oneHost = false, name, secretsProvider }: Options,
-): void {
+  { backend, keystoneOnly = false, oneHost = false, name, secretsProvider, ...sources }: Options,
+): Promise<void> {
   const folder = process.cwd();
   const site = {
     backend,
@@ -30,8 +31,14 @@ export function run(
     name: name ?? path.basename(folder).replace(/[^\w.-]+/g, "-"),
   };
   checkNames(site);
-  const files = Object.entries(projectFiles(site));
-  checkFolder(files.map(([file]) => file));
+  checkFolder(Object.keys(projectFiles(site)));
+  const describes = sources.discover ?? sources.fromKolla;
+  if (describes && backend !== "inventory")
+    throw new Error(
+      `--backend: ${backend} creates its own hosts. Fix: leave it out, to describe existing servers`,
+    );
+  const found = describes ? await describeSite(sources) : undefined;
+  const files = Object.entries(projectFiles(site, found?.text));
   useToolchain(backend);
 
   const made: string[] = [];
@@ -54,7 +61,8 @@ export function run(
   }
   ignoreInGit();
   console.log(`wrote ${[...files.map(([file]) => file), ".gitignore"].join(", ")}\n`);
-  console.log(nextSteps(site, secretsProvider === undefined).join("\n"));
+  if (found) console.log(found.report);
+  console.log(nextSteps(site, secretsProvider === undefined, found !== undefined).join("\n"));
 }
 
 function checkNames({ name, stack }: Site): void {
@@ -92,12 +100,16 @@ function ignoreInGit(): void {
   fs.writeFileSync(".gitignore", `${[...lines, ...missing].join("\n")}\n`);
 }
 
-function nextSteps({ backend, keystoneOnly, stack }: Site, hasPassphrase: boolean): string[] {
+function nextSteps(
+  { backend, keystoneOnly, stack }: Site,
+  hasPassphrase: boolean,
+  isFound: boolean,
+): string[] {
   const guide = (page: string): string => path.relative(".", path.join(PACKAGE, "docs", page));
   const first = {
     lab: "To build the lab, run as root:",
     libvirt: `Prepare the hypervisor as ${guide("libvirt.md")} says. Then run:`,
-    inventory: `Describe your servers in Pulumi.${stack}.yaml, as ${guide("bare-metal.md")} says. Then run:`,
+    inventory: `${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide("bare-metal.md")} says. Then run:`,
   }[backend];
   const file = process.env.PULUMI_CONFIG_PASSPHRASE_FILE;
   return [
@@ -105,7 +117,14 @@ function nextSteps({ backend, keystoneOnly, stack }: Site, hasPassphrase: boolea
     "",
     first,
     ...(stack === "dev" ? [] : [`  export STACK=${stack}`]),
-    ...(backend === "libvirt" && !keystoneOnly
+    ...(isFound
+      ? [
+          "  ./cloud config set secrets.pacemaker-bmc --secret    # the BMCs' password",
+          "  ./cloud precheck --public-key    # add it to authorized_keys on each host",
+          "  ./cloud precheck",
+        ]
+      : []),
+    ...(isFound || (backend === "libvirt" && !keystoneOnly)
       ? [`  ./cloud certificate self-sign tls/${stack}.pem    # and the commands that it prints`]
       : []),
     '  eval "$(./cloud env)"',

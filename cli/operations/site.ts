@@ -19,29 +19,29 @@ export interface Site {
 const STACK_FILES: Readonly<Record<Cloud["backend"], string>> = {
   lab: "cli/templates/lab.yaml",
   libvirt: "cli/templates/libvirt.yaml",
-  inventory: "Pulumi.production.example.yaml",
+  inventory: "examples/three-servers.yaml",
 };
 /** The example for bare metal names it, so that it can be previewed before it is filled in. */
 const CERTIFICATE = "tls/production.example.pem";
 const WORKFLOW = ".github/workflows/preview.yml";
 const COMMENT_WORKFLOW = ".github/workflows/preview-comment.yml";
 
-/** Texts by path. */
-export function projectFiles(site: Site): Record<string, string> {
+/** Texts by path. @param found Options of the site's own servers, instead of an example. */
+export function projectFiles(site: Site, found?: string): Record<string, string> {
   return {
     "Pulumi.yaml": stringify({ name: site.name }) + read("cli/templates/project.yaml"),
-    [`Pulumi.${site.stack}.yaml`]: stackFile(site),
+    [`Pulumi.${site.stack}.yaml`]: stackFile(site, found),
     "index.ts": read("cli/templates/index.ts"),
     "tsconfig.json": read("cli/templates/typescript.json"),
     cloud: read("cli/templates/cloud"),
     [WORKFLOW]: read(WORKFLOW).replace(/stack: \[.*\]/, `stack: ["${site.stack}"]`),
     [COMMENT_WORKFLOW]: read(COMMENT_WORKFLOW),
-    ...(site.backend === "inventory" ? { [CERTIFICATE]: read(CERTIFICATE) } : {}),
+    ...(site.backend === "inventory" && !found ? { [CERTIFICATE]: read(CERTIFICATE) } : {}),
   };
 }
 
-function stackFile({ backend, keystoneOnly, oneHost }: Site): string {
-  const whole = read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
+function stackFile({ backend, keystoneOnly, oneHost }: Site, found?: string): string {
+  const whole = found ?? read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
   const text = oneHost ? firstHostAlone(whole) : whole;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #
@@ -53,13 +53,11 @@ function firstHostAlone(text: string): string {
   const document = parseDocument(text);
   const hosts = document.getIn(["config", `${NAMESPACE}:hosts`]) as YAMLSeq<YAMLMap>;
   const first = hosts.items[0]!;
-  const disks = hosts.items.find((host) => host.has("disks"))?.get("disks");
+
   hosts.items = [first];
   first.set("roles", document.createNode(roles, { flow: true }));
   first.delete("bmc");
-  if (disks) first.set("disks", disks);
-  // The example's settings are for three racks.
-  document.deleteIn(["config", `${NAMESPACE}:ceph`]);
+
   document.setIn(["config", `${NAMESPACE}:highAvailability`], false);
   return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }
@@ -70,8 +68,10 @@ function controllersAlone(text: string): string {
   hosts.items = hosts.items.filter((host) =>
     (host.get("roles") as YAMLSeq).toJSON().includes("controller"),
   );
-  for (const host of hosts.items)
+  for (const host of hosts.items) {
     host.set("roles", document.createNode(["controller"], { flow: true }));
+    host.delete("disks");
+  }
   return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }
 

@@ -24,7 +24,7 @@ export async function cleanUp(api: OpenStack, hasCompute: boolean): Promise<void
     });
     for (const { id } of projects.filter(isTestProject)) {
       await api.remove("compute", `/os-quota-sets/${id}`);
-      await api.remove("volumev3", `/os-quota-sets/${id}`);
+      if (api.offers("volumev3")) await api.remove("volumev3", `/os-quota-sets/${id}`);
       await api.remove("network", `/v2.0/quotas/${id}`);
     }
     await api.removeAll("compute", "/flavors", "flavors", isGenerated, "?is_public=None");
@@ -50,8 +50,10 @@ async function removeOwned(api: OpenStack, isOfTests: (thing: Thing) => boolean)
     isOfTests,
     "?all_projects=1",
   );
-  await api.removeAll("volumev3", "/snapshots", "snapshots", isOfTests, all);
-  await api.removeAll("volumev3", "/volumes", "volumes", isOfTests, all);
+  if (api.offers("volumev3")) {
+    await api.removeAll("volumev3", "/snapshots", "snapshots", isOfTests, all);
+    await api.removeAll("volumev3", "/volumes", "volumes", isOfTests, all);
+  }
   await api.removeAll("image", "/v2/images", "images", isOfTests, "?visibility=all");
   await api.removeAll("network", "/v2.0/floatingips", "floatingips", isOfTests);
   const routers = await api.get<Thing[]>("network", "/v2.0/routers", "routers");

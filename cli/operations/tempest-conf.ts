@@ -29,10 +29,9 @@ export async function tempestConf(
       ...(authority !== undefined && { ca_certificates_file: authority }),
     },
     service_available: Object.fromEntries(
-      SERVICES.filter(({ layer, frontends }) => layer === "openstack" && frontends).map((each) => [
-        each.name,
-        present.has(each.name),
-      ]),
+      SERVICES.filter(
+        ({ layer, frontends }) => layer === "openstack" && frontends?.[0]?.vips.length,
+      ).map((each) => [each.name, present.has(each.name)]),
     ),
   };
   const parts = [sections];

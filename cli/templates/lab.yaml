@@ -11,8 +11,6 @@ config:
   openstack-ha:vips: {internal: 10.77.0.10, public: 10.77.3.10}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:
-    - {name: ctl1, roles: [controller, network, storage], id: 11, failureDomain: rack1}
-    - {name: ctl2, roles: [controller, network, storage], id: 12, failureDomain: rack2}
-    - {name: ctl3, roles: [controller, network, storage], id: 13, failureDomain: rack3}
-    - {name: cmp1, roles: [compute], id: 21, failureDomain: rack1}
-    - {name: cmp2, roles: [compute], id: 22, failureDomain: rack2}
+    - {name: ctl1, roles: [controller, compute, network, storage], id: 11, failureDomain: rack1}
+    - {name: ctl2, roles: [controller, compute, network, storage], id: 12, failureDomain: rack2}
+    - {name: ctl3, roles: [controller, compute, network, storage], id: 13, failureDomain: rack3}

@@ -10,11 +10,9 @@ config:
   openstack-ha:vips: {internal: 10.85.0.10, public: 10.85.3.10}
   # All are on one hypervisor, so they have one failure domain.
   openstack-ha:hosts:
-    - {name: ctl1, roles: [controller, network, storage], id: 11, failureDomain: here}
-    - {name: ctl2, roles: [controller, network, storage], id: 12, failureDomain: here}
-    - {name: ctl3, roles: [controller, network, storage], id: 13, failureDomain: here}
-    - {name: cmp1, roles: [compute], id: 21, failureDomain: here}
-    - {name: cmp2, roles: [compute], id: 22, failureDomain: here}
+    - {name: ctl1, roles: [controller, compute, network, storage], id: 11, failureDomain: here}
+    - {name: ctl2, roles: [controller, compute, network, storage], id: 12, failureDomain: here}
+    - {name: ctl3, roles: [controller, compute, network, storage], id: 13, failureDomain: here}
   openstack-ha:libvirt:
     hypervisors:
       - {name: local, uri: "qemu:///system"}

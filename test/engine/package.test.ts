@@ -51,7 +51,7 @@ test("the guide's program has the right types, and its server waits for the clou
   const states = new Map(parsePlan(text).steps.map(({ urn, newState }) => [nameOf(urn), newState]));
   const awaited = states.get("admin")!.dependencies!.map(nameOf);
   for (const name of [
-    "nova-compute-start-cmp1",
+    "nova-compute-start-ctl1",
     "content-image-test",
     "registration-endpoint-nova-internal",
   ])

@@ -152,3 +152,46 @@ test.serial(
     t.is(await cluster.on("sto1", CHECKSUM), checksum);
   },
 );
+
+test.serial(
+  "classes: each pool is on its class, and a database device outlives the system disk",
+  async (t) => {
+    for (const host of THREE) await cluster.lose(host);
+    const options = readStackFile("Pulumi.segregated.yaml");
+    const tiered = await planOf({
+      ...options,
+      highAvailability: false,
+      ceph: { deviceClass: "hdd", tiers: [{ name: "ssd" }] },
+      hosts: [{ name: "all", roles: ["controller", "compute", "network", "storage"], id: 41 }],
+    });
+    const disks = {
+      "/dev/slow": "slow",
+      "/dev/fast": "fast",
+      "/dev/db": "db",
+      "/dev/none": "none",
+    };
+    const up = (fast = "ssd", database = "/dev/db"): Promise<string> =>
+      cluster.up(tiered, ["all"], {
+        disks_here: ["/dev/slow", "/dev/fast"],
+        osds: [`/dev/slow hdd ${database}`, `/dev/fast ${fast} -`],
+      });
+    await cluster.install("all", disks);
+    await t.throwsAsync(up("nvme"), {
+      message: /class ssd in 1 hosts for the pool volumes-ssd, got 0/,
+    });
+    t.regex(await up(), /class ssd of osd.1/);
+    await writeVolume("all");
+    const osdsOf = (pool: string): Promise<string> =>
+      cluster.on(
+        "all",
+        `for n in {1..8}; do ceph osd map ${pool} $n -f json; done | jq -cs 'map(.up[]) | unique'`,
+      );
+    t.deepEqual([await osdsOf("volumes"), await osdsOf("volumes-ssd")], ["[0]", "[1]"]);
+    t.is(await cluster.on("all", "ceph osd metadata 0 | jq -r .bluefs_dedicated_db"), "1");
+    await cluster.install("all", disks);
+    await t.throwsAsync(up("ssd", "/dev/none"), { message: /expected the database of the OSD/ });
+    await up();
+    t.is(await cluster.on("all", CHECKSUM), checksum);
+    t.regex(await up(), /^(unchanged\n?)+$/);
+  },
+);

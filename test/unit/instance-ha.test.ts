@@ -13,6 +13,10 @@ const PROGRAM = path.join(__dirname, "../../components/openstack/instance-ha/ins
 const HOSTS = ["cmp1", "cmp2", "cmp3", "cmp4", "cmp5"];
 const PROGRAMS = {
   crm_node: "echo 1",
+  // Pacemaker's last fencing and the node attribute, both in seconds.
+  stonith_admin: `[ "$1" = --history ] || exec touch "$FOLDER/asked"
+echo "<result><fence_event status='success' action='reboot' completed='$(date -d "@$(cat "$FOLDER/fenced")" '+%F %T.5 %:z')'/></result>"`,
+  crm_attribute: 'cat "$FOLDER/ran-until"',
   fping:
     'for address; do if [ -e "$FOLDER/silent/$address" ] || [ -e "$FOLDER/silent/${address%.*}" ]; then echo "$address"; fi; done; echo "$*" >>"$FOLDER/pings"',
   ip: '[ ! -e "$FOLDER/$5" ] || echo address',
@@ -32,6 +36,8 @@ interface Special {
   readonly details?: Record<string, object>;
   /** By host. */
   readonly disks?: Record<string, string>;
+  /** A host that is a controller too. */
+  readonly controller?: string;
   readonly silentSeconds?: number;
 }
 
@@ -61,7 +67,17 @@ class Cloud {
       HOSTS.map((host) => {
         const storage = `${host}.storage`;
         const tunnel = `${host}.tunnel`;
-        return [host, { addresses: [host, storage], fence: fence(host), storage, tunnel }] as const;
+        return [
+          host,
+          {
+            addresses: [host, storage],
+            ...(host === special.controller
+              ? { cluster: { controllers: 3, option: "--reboot", seconds: 60 } }
+              : { fence: fence(host) }),
+            storage,
+            tunnel,
+          },
+        ] as const;
       }),
     );
     const witnesses = { gateways: ["cmp1.tunnel", "net1"], monitors: ["mon1", "mon2", "mon3"] };
@@ -317,4 +333,19 @@ test("the log names each server that stays, and none holds up the host's power",
   t.deepEqual(cloud.said.match(/\w+(?= stays: )/g), Object.keys(details));
   await cloud.becomes("power/cmp1", "on");
   t.is(cloud.read("actions"), "");
+});
+
+test("a controller's servers move only after Pacemaker has really fenced it", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" }, { controller: "cmp1" });
+  cloud.write("power/cmp1", "untouched");
+  // As after a fencing by silence, or one before the host's last start.
+  cloud.write("fenced", "1000");
+  cloud.write("ran-until", "1030");
+  cloud.write("silent/cmp1");
+  await until("a note in Nova", () => cloud.read("cmp1.service").includes("not fenced"));
+  t.true(fs.existsSync(cloud.at("asked")));
+  t.is(cloud.read("servers/one"), "cmp1");
+  cloud.write("fenced", "2000");
+  await until("the end of the evacuation", () => cloud.read("cmp1.service").includes("evacuated"));
+  t.deepEqual([cloud.read("actions"), cloud.read("power/cmp1")], ["evacuate one", "untouched"]);
 });

@@ -64,6 +64,10 @@ export class Machines {
     return this.secrets.get("ssh-deployer")!;
   }
 
+  get sshConfig(): string {
+    return path.join(this.folder, "ssh_config");
+  }
+
   get bmcPassword(): string {
     return this.secrets.get("pacemaker-bmc")!;
   }
@@ -152,11 +156,12 @@ apt-get -qq update
 
   /** Run commands as root on one; their output. */
   run(name: string, commands: string): string {
-    return execFileSync(
-      "ssh",
-      ["-F", path.join(this.folder, "ssh_config"), name, "bash -e -o pipefail"],
-      { input: commands, encoding: "utf8", maxBuffer: 1 << 28, timeout: 120_000 },
-    );
+    return execFileSync("ssh", ["-F", this.sshConfig, name, "bash -e -o pipefail"], {
+      input: commands,
+      encoding: "utf8",
+      maxBuffer: 1 << 28,
+      timeout: 120_000,
+    });
   }
 
   /** Run a command in the hosts' network, as a network administrator could. */

@@ -56,6 +56,18 @@ export class Cluster {
     await this.on(host, `rm -f ${at}; mknod ${at} b ${this.disks.get(name)!}`);
   }
 
+  /** A cable to a bridge in another network namespace. */
+  async connect(namespace: string, bridge: string): Promise<void> {
+    const pid = String(this.network.pid);
+    await output(
+      "ip",
+      `-n ${namespace} link add ceph0 master ${bridge} up type veth peer name lab0 netns ${pid}`.split(
+        " ",
+      ),
+    );
+    await output("nsenter", `--target ${pid} --net ip link set lab0 master sto0 up`.split(" "));
+  }
+
   /** Cuts a host's power, and loses its system disk. */
   async lose(host: string): Promise<void> {
     const running = this.hosts.get(host);
@@ -81,6 +93,7 @@ export class Cluster {
       "ceph-configure",
       "ceph-bootstrap",
       "ceph-start",
+      "ceph-verify",
     ]) {
       const run = async (host: string): Promise<string> => {
         const text = inspect(plan.named(`${step}-${host}`).inputs.stdin).value as string;

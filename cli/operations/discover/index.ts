@@ -1,0 +1,55 @@
+import { columns } from "../../../components/core/text";
+import { fingerprint } from "../../../components/guards/precheck/judge";
+import { Draft } from "./draft";
+import { Kolla } from "./kolla";
+import { lookAt } from "./machine";
+import { propose } from "./propose";
+
+export interface Sources {
+  /** True: the hosts of kolla-ansible's inventory. */
+  readonly discover?: readonly string[] | true;
+  readonly fromKolla?: string;
+  readonly sshConfig?: string;
+}
+
+/** A stack file from what a site has, and what to tell its operator. */
+export async function describeSite({
+  discover,
+  fromKolla,
+  sshConfig,
+}: Sources): Promise<{ text: string; report: string }> {
+  if (discover === true && fromKolla === undefined)
+    throw new Error(
+      "--discover: expected hosts, got none. Fix: name them, such as root@10.20.0.11",
+    );
+  if (discover && discover !== true && fromKolla !== undefined)
+    throw new Error(
+      "--discover: with --from-kolla, the hosts come from the inventory. Fix: leave out their names",
+    );
+  const kolla = fromKolla === undefined ? undefined : new Kolla(fromKolla);
+  const targets =
+    discover === true
+      ? kolla?.targets
+      : discover?.flatMap((each) => each.split(/[\s,]+/)).filter(Boolean);
+  const machines = targets ? await lookAt(targets, sshConfig) : [];
+  const draft = new Draft();
+  if (targets)
+    propose(
+      draft,
+      machines,
+      kolla?.hosts.map(({ roles }) => roles),
+      kolla?.hints,
+    );
+  else kolla?.describeHosts(draft);
+  kolla?.describeCloud(draft);
+  const parts = {
+    "Compare the host keys with what `ssh-keygen -l -f /etc/ssh/ssh_host_ed25519_key` shows on each console:":
+      columns(machines.map(({ hostKey, hostname }) => [hostname, fingerprint(hostKey)])),
+    "Left out of kolla-ansible's configuration:": kolla?.leftOut() ?? [],
+    "Check or fill in:": [...draft.open].map((each) => each.join(": ")),
+  };
+  const report = Object.entries(parts)
+    .filter(([, lines]) => lines.length > 0)
+    .map(([title, lines]) => `${[title, ...lines].join("\n  ")}\n`);
+  return { text: String(draft), report: report.join("\n") };
+}

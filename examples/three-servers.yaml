@@ -1,0 +1,55 @@
+# yaml-language-server: $schema=../config.schema.json
+#
+# Three servers with all roles, and one bond with VLANs: the smallest highly available cloud.
+config:
+  openstack-ha:backend: inventory
+  # Each host has its addresses already. Tunnels use the management network.
+  openstack-ha:networks:
+    management: {cidr: 10.20.0.0/24, vlan: 110, gateway: 10.20.0.1}
+    storage: {cidr: 10.20.2.0/24, vlan: 130}
+  # Free addresses, which move to a healthy host: one for the cloud's own services, one for users.
+  openstack-ha:vips: {internal: 10.20.0.9, public: 10.20.0.10}
+  # Who reaches SSH and the internal APIs. Include the machine that runs Pulumi.
+  openstack-ha:firewall: {operators: [10.20.8.0/24]}
+  openstack-ha:inventory:
+    # Another account than root needs `sudo` without a password.
+    ssh: {user: deploy}
+    # Its password is the secret pacemaker-bmc.
+    bmc: {user: fence}
+    nics:
+      management: {name: bond0.110, bond: [eno1, eno2]}
+      storage: {name: bond0.130}
+  # Open vSwitch gets the bond's other VLANs.
+  openstack-ha:physicalNetworks:
+    - {name: trunk, interface: bond0}
+  openstack-ha:providerNetworks:
+    - name: external
+      physicalNetwork: trunk
+      vlan: 140
+      external: true
+      subnets:
+        - {cidr: 203.0.113.0/24, gateway: 203.0.113.1, pool: {start: 203.0.113.100, end: 203.0.113.250}}
+  # Name servers that servers (VMs) get by DHCP.
+  openstack-ha:neutron: {nameservers: [203.0.113.2]}
+  # An example without a key. Replace it: docs/bare-metal.md.
+  openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
+  # A host's address on each network is the network address plus its id.
+  openstack-ha:hosts:
+    - name: node1
+      id: 11
+      roles: [controller, compute, network, storage]
+      ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMoS8xuMv18p4mjqZMIKN/PVC1OdiR2ww+vHwPZrH7mK}
+      bmc: {address: 10.20.9.11}
+      disks: [/dev/disk/by-id/nvme-eui.0000000000110001]
+    - name: node2
+      id: 12
+      roles: [controller, compute, network, storage]
+      ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBWxinJDJXaVcE9mo7HdyTERlPx9LhiW9EDMUXx3erfs}
+      bmc: {address: 10.20.9.12}
+      disks: [/dev/disk/by-id/nvme-eui.0000000000120001]
+    - name: node3
+      id: 13
+      roles: [controller, compute, network, storage]
+      ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDtbscbnt22rqK/YlRbiQUCmf8a+K6BxzDuX0bLgjCON}
+      bmc: {address: 10.20.9.13}
+      disks: [/dev/disk/by-id/nvme-eui.0000000000130001]

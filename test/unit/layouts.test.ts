@@ -1,0 +1,237 @@
+import test from "ava";
+import { type Cloud, resolveSource, withFiles } from "../../components/config";
+import { byNetwork } from "../../components/config/layout";
+import { contains, spanOf } from "../../components/config/spans";
+import { contentOf, type Context, stagesOf } from "../../components/core/deploy";
+import { layoutRefusals, refusals } from "../../components/guards/layout";
+import { links, parseFacts, parseRefusal } from "../../components/guards/precheck/facts";
+import { judgeOperators, judgeProviders } from "../../components/guards/precheck/providers";
+import { bmcFencing } from "../../components/hosts/fencing";
+import { MEMBER } from "../../components/hosts/members";
+import { servicesOf } from "../../components/services";
+import {
+  type Options,
+  parsedCloud,
+  project,
+  readStackFile,
+  set,
+} from "../fixtures/config/fixtures";
+
+// The layouts of examples/: what their hosts get, their rules, and what a running cloud can't follow.
+
+function options(example: string, changes: Options): Options {
+  const all = readStackFile(`examples/${example}.yaml`);
+  for (const [option, value] of Object.entries(changes)) set(all, option, value);
+  return all;
+}
+
+const cloudOf = (example: string, changes: Options = {}): Cloud =>
+  parsedCloud(options(example, changes), "site");
+
+/** Files and parameters of all steps of a host. */
+function textOn(cloud: Cloud, name: string): string {
+  const hosts = cloud.hosts.map((host) => ({
+    ...host,
+    nics: byNetwork((purpose) => host.ports[cloud.layout[purpose]]?.name ?? ""),
+    fencing: host.bmc && bmcFencing(cloud, host.name, host.bmc),
+  }));
+  const context = { cloud, hosts } as unknown as Context;
+  const host = context.hosts.find((each) => each.name === name)!;
+  return servicesOf(cloud, host)
+    .flatMap((entry) => stagesOf(entry).map((stage) => contentOf(context, entry, stage, host)))
+    .flatMap(({ files = {}, params }) => [
+      JSON.stringify(params),
+      ...Object.entries(files).flatMap(([file, { content }]) => [file, content]),
+    ])
+    .join("\n");
+}
+
+// prettier-ignore
+const HOSTS: [example: string, host: string, has: string[], lacks: string[]][] = [
+  ["three-servers", "node1", ["ovn-encap-ip=10.20.0.11", "uplink.sh unmap - trunk:brp-trunk:bond0", "reserved_host_cpus = 3", "ip saddr { 10.20.0.11, 10.20.0.12, 10.20.0.13, 10.20.2.0/24 } accept", "ip saddr { 10.20.8.0/24 } tcp dport { 22 }", "ExecStartPre=+/usr/local/lib/openstack-ha/cluster_host.py"], ["from_external", '"fence": {']],
+  ["one-bond-two-tiers", "node1", ["enabled_backends = ceph,sata", "default_volume_type = ceph", "profile rbd pool=volumes-sata", '"volumes-sata ssd"', "enable_distributed_floating_ip = true", "ip6 saddr { 2001:db8:140::/64, 2001:db8:1000::/48"], []],
+  ["one-bond-two-tiers", "gpu1", ["reserved_host_memory_mb = 9716", "reserved_host_cpus = 2", "uplink.sh stay"], ["enable-chassis-as-gw", "cluster_host.py"]],
+  ["one-address", "site1-storage-01a", ["public_network = 10.20.0.0/24", '-part1", OWNER="ceph"'], ["cluster_network"]],
+  ["one-address", "site1-compute-01a", ["host = site1-compute-01a"], ["brp-outside"]],
+  ["three-bonds", "ctl1", ["cluster_network = 10.20.3.0/24", "physical_network_mtus = campus:1500,research:9000", "ovn-bridge-mappings=campus:brp-campus,research:brp-research", 'iifname != "bond0.115"'], []],
+  ["existing-ceph", "ctl1", ["network_vlan_ranges = trunk:1000:1499", "mon_host = 10.20.2.41,", "use_backend openid", "OIDCRedirectURI https://cloud.example.org:5000/v3/redirect_uri"], ["/etc/ceph/ceph.conf", "ceph-admin"]],
+  ["existing-ceph", "cmp1", ["images_type = qcow2", "rbd_user = cinder"], ["images_rbd_pool", "openid-client"]],
+  ["two-ports", "node1", ["external:br-ex:br0", "password = ${secret:ldap-bind}", "use_tls = false"], ["zz-br0.network"]],
+  ["provider-vlans", "hv1", ["filesystem_store_datadir = /srv/images", '"hv4": "qcow2"'], ["/etc/ceph", "/etc/cinder", "secret:ceph"]],
+  ["mixed-hardware", "birch", ["uplink.sh stop - external:br-ex:enp4s0", '"cluster": {}'], []],
+  ["two-servers", "ctl1", ["enabled_backends = lvm", "backend_host = controllers", "Wants=iscsid.service tgt.service"], ["/etc/ceph"]],
+];
+
+for (const [example, host, has, lacks] of HOSTS) {
+  test(`${example}: ${host}`, (t) => {
+    const text = textOn(cloudOf(example), host);
+    t.deepEqual(
+      has.filter((each) => !text.includes(each)),
+      [],
+    );
+    t.deepEqual(
+      lacks.filter((each) => text.includes(each)),
+      [],
+    );
+  });
+}
+
+const SUBNET = "providerNetworks[0].subnets[0]";
+// prettier-ignore
+const MISTAKES: [example: string, changes: Options, message: string][] = [
+  ["three-servers", { "providerNetworks[0].physicalNetwork": "trnuk" }, "there is no physical network trnuk"],
+  ["three-servers", { "physicalNetworks[0].interface": undefined }, "node1 needs a port"],
+  ["three-servers", { "physicalNetworks[0].tenantVlans": "100-120" }, "would get the VLAN of the management network"],
+  ["three-servers", { "physicalNetworks[0].tenantVlans": "140-150" }, "140 is among the tenantVlans"],
+  ["three-servers", { [`${SUBNET}.gateway`]: "203.0.113.200" }, "contains the gateway"],
+  ["three-servers", { [`${SUBNET}.pool.end`]: "203.0.114.1" }, "is not a range of 203.0.113.0/24"],
+  ["three-servers", { [`${SUBNET}.cidr`]: "203.0.113.1/24" }, "is not a network"],
+  ["three-servers", { [SUBNET]: { cidr: "10.20.0.0/24" } }, "Neutron would give out 10.20.0.11"],
+  ["three-servers", { [SUBNET]: { cidr: "2001:db8::/56" } }, "slaac needs a /64"],
+  ["three-servers", { "inventory.nics.tunnel": { name: "eno3" } }, "there is no separate tunnel network"],
+  ["three-servers", { "networks.tunnel": { cidr: "10.20.0.0/24", mtu: 9000 } }, "but another mtu"],
+  ["three-servers", { "vips.public": "203.0.113.10" }, "is not a host address of the management network"],
+  ["three-servers", { "ceph.tiers": [{ name: "hdd" }] }, "would fill the disks of the tiers"],
+  ["three-servers", { "ceph.deviceClass": "nvme" }, "OSD of the class nvme, got 0"],
+  ["three-servers", { volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }] }, "only with one controller"],
+  ["three-bonds", { "physicalNetworks[1].interface": "bond0" }, "both have the interface bond0"],
+  ["one-address", { "providerNetworks[0].shared": true }, "compute hosts lack outside"],
+  ["one-address", { "neutron.distributedFloatingIps": true }, "need this network on the compute hosts"],
+  ["provider-vlans", { "providerNetworks[1].vlan": 201 }, "office is already VLAN 201"],
+  ["provider-vlans", { glance: undefined }, "have to share their images"],
+  ["provider-vlans", { "nova.disks": "ceph" }, "the cloud has no Ceph"],
+  ["existing-ceph", { ceph: undefined }, "Or set ceph.external"],
+  ["existing-ceph", { "secrets.ceph-cinder": "key = AQ" }, "not a key of Ceph"],
+  ["existing-ceph", { "openid.name": "Default" }, "own accounts are in this domain"],
+  ["two-servers", { "volumeBackends[0].options.san_password": "x" }, "would be in clear text"],
+  ["two-servers", { "volumeBackends[0].options.a": "b\n[c]" }, "one line for values"],
+  ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
+];
+
+for (const [example, changes, expected] of MISTAKES) {
+  test(`one error: ${expected}`, (t) => {
+    const { message } = t.throws(() => cloudOf(example, changes));
+    t.true(message.includes(expected), message);
+    t.is(message.split("Fix:").length, 2, message);
+  });
+}
+
+// prettier-ignore
+const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
+  ["three-servers", {}, /^$/],
+  ["two-ports", {}, /Corosync can fence/],
+  ["three-servers", { firewall: undefined }, /users can also reach SSH/],
+  ["three-servers", { physicalNetworks: [], providerNetworks: [] }, /no way outside/],
+  ["three-servers", { "hosts[0].failureDomain": "a", "hosts[1].failureDomain": "a", "hosts[2].failureDomain": "b" }, /2 of 3 controllers are in a/],
+  ["provider-vlans", { "hosts[3].roles": ["controller"] }, /4 controllers survive no more failures than 3/],
+  ["mixed-hardware", { "hosts[1].roles": ["controller"] }, /If it fails, floating IPs stop/],
+];
+
+for (const [example, changes, warning] of UNWISE) {
+  test(`only a warning: ${String(warning)}`, (t) => {
+    t.regex(
+      resolveSource(withFiles(options(example, changes)), {
+        project,
+        stack: "site",
+      }).warnings.join(),
+      warning,
+    );
+  });
+}
+
+test("ordinary spellings give the same cloud", (t) => {
+  t.deepEqual(
+    cloudOf("existing-ceph", {
+      "networks.tunnel": { cidr: "10.20.0.0/255.255.255.0" },
+      "physicalNetworks[0]": {
+        name: "Trunk",
+        interface: "br0",
+        tenantVlans: "1000:1499",
+        onCompute: "yes",
+      },
+      "providerNetworks[0].vlan": "140",
+      "ceph.external.monitors": "10.20.2.41, 10.20.2.42, 10.20.2.43",
+      "ceph.external.users.cinder": "client.cinder",
+      "neutron.ipv6Pool": "2001:0DB8:0:0::/48",
+      "openid.issuer": "https://login.example.org/realms/staff/.well-known/openid-configuration",
+    }),
+    cloudOf("existing-ceph", { "neutron.ipv6Pool": "2001:db8::/48" }),
+  );
+});
+
+test("ranges of both IP versions", (t) => {
+  t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));
+  t.false(contains("2001:db8::/32", "2001:db9::"));
+  t.false(contains("0.0.0.0/0", "::1"));
+  for (const text of ["", "10.0.0.1/24", "10.0.0.0/33", "10.0.0.2-10.0.0.1", "::/129"])
+    t.is(spanOf(text), undefined);
+});
+
+// prettier-ignore
+const CHANGES: [example: string, changes: Options, refusal: RegExp][] = [
+  ["three-servers", { "networks.storage": undefined, "inventory.nics.storage": undefined }, /monitors can't move/],
+  ["three-bonds", { "networks.tunnel": undefined, "inventory.nics.tunnel": undefined }, /tunnels can't move/],
+  ["three-servers", { "providerNetworks[0].vlan": 141 }, /can't move to another VLAN/],
+  ["three-servers", { physicalNetworks: [], providerNetworks: [] }, /trunk still carries external/],
+  ["three-servers", { "hosts[0].addresses.management": "10.20.0.99" }, /know node1 by its management address/],
+  ["three-servers", { "nova.disks": "local" }, /drain the host first/],
+  ["existing-ceph", { ceph: { enabled: false }, "glance.folder": "/srv" }, /has an existing Ceph cluster/],
+  ["existing-ceph", { "ceph.external.pools.images": "other" }, /pools.images/],
+  ["existing-ceph", { "openid.name": "other" }, /lose their roles/],
+  ["one-address", { "hosts[5].osds[0].database": undefined }, /keeps its database/],
+  ["three-servers", { "physicalNetworks[1]": { name: "more", interface: "eno3" }, ceph: { deviceClass: "ssd", tiers: [{ name: "hdd" }] } }, /^$/],
+];
+
+for (const [example, changes, refusal] of CHANGES) {
+  test(`a running cloud: ${String(refusal)}`, (t) => {
+    t.regex(refusals(cloudOf(example), cloudOf(example, changes)).join(), refusal);
+  });
+}
+
+test("a state without a layout has four networks", (t) => {
+  const resources = [
+    { urn: "::host-node1", type: MEMBER, outputs: { roles: ["compute"], state: "active" } },
+  ];
+  t.regex(
+    layoutRefusals(cloudOf("three-servers"), { resources, pending: [] }).join(),
+    /tunnels can't move from the tunnel network/,
+  );
+});
+
+test("a drained host with all roles gives up only its servers", (t) => {
+  const cloud = cloudOf("three-servers", { "hosts[0].state": "drained" });
+  t.deepEqual(servicesOf(cloud, cloud.hosts[0]!), servicesOf(cloud, cloud.hosts[1]!));
+  t.deepEqual(textOn(cloud, "node1").match(/"state":"drained".*?\]/g), [
+    '"state":"drained","units":["nova-compute.service"]',
+  ]);
+});
+
+test("the precheck knows which ports can be shared, and who would be locked out", (t) => {
+  const cloud = cloudOf("three-servers");
+  const found = (kind: string, vlan: number, nic: string, client = "10.20.8.5"): string => {
+    const rows = [
+      `2: bond0: <UP,LOWER_UP> mtu 1500 \\    ${kind} mode`,
+      `3: own@bond0: <UP,LOWER_UP> mtu 1500 \\    vlan protocol 802.1Q id ${vlan}`,
+    ];
+    const facts = {
+      ...parseFacts(`@@ end\n@@ client\n${client} 4000 22`, 0),
+      links: links(rows),
+      addresses: [{ nic, address: "10.20.0.11" }],
+    };
+    const all: string[] = [];
+    for (const judge of [judgeProviders, judgeOperators])
+      judge(cloud, {
+        host: cloud.hosts[0]!,
+        facts,
+        deployed: false,
+        at: () => (text) => all.push(text),
+      });
+    return all.join();
+  };
+  t.is(found("bond", 110, "own"), "");
+  t.is(found("bridge", 140, "bond0"), "");
+  t.regex(found("bond", 110, "bond0"), /needs a port without one/);
+  t.regex(found("bond", 140, "own"), /own takes VLAN 140/);
+  t.regex(found("bond", 110, "own", "10.20.7.5"), /would lock out/);
+  t.is(parseRefusal("sh: 1: sudo: not found", 127).problem, "sudo");
+});
