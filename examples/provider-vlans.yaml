@@ -12,6 +12,7 @@ config:
     nics: {management: {name: bond0.110}}
   openstack-ha:physicalNetworks:
     - {name: trunk, interface: bond0}
+  # Give a subnet a `pool` if other machines share it.
   openstack-ha:providerNetworks:
     - {name: office, physicalNetwork: trunk, vlan: 201, shared: true, subnets: [{cidr: 10.21.201.0/24, gateway: 10.21.201.1}]}
     - {name: teaching, physicalNetwork: trunk, vlan: 202, shared: true, subnets: [{cidr: 10.21.202.0/24, gateway: 10.21.202.1}]}

@@ -14,6 +14,7 @@ config:
     nics: {management: {name: eno1.110}, api: {name: eno1.115}, tunnel: {name: eno1.120}, storage: {name: eno1.130}}
   openstack-ha:physicalNetworks:
     - {name: trunk, interface: eno1}
+  # Give a subnet a `pool` if other machines share it.
   openstack-ha:providerNetworks:
     - name: external
       physicalNetwork: trunk

@@ -143,9 +143,7 @@ function checkControllers(
     warn(
       "hosts",
       `${count} controllers survive no more failures than ${count - 1}`,
-      `use ${count - 1} or ${count + 1}`,
-    );
-    return;
+      `use ${count - 1} or ${count + 1}`);
   }
 
   const domains = new Map<string, PlacedHost[]>();
@@ -158,7 +156,7 @@ function checkControllers(
   if (declared.size === 1) {
     return;
   }
-  const most = (count - 1) / 2;
+  const most = Math.floor((count - 1) / 2);
   for (const [domain, members] of domains) {
     if (members.length > most) {
       warn(

@@ -16,6 +16,7 @@ import {
   readStackFile,
   set,
 } from "../fixtures/config/fixtures";
+import { mayLogIn } from "../../components/hosts/firewall";
 
 // The layouts of examples/: what their hosts get, their rules, and what a running cloud can't follow.
 
@@ -234,4 +235,9 @@ test("the precheck knows which ports can be shared, and who would be locked out"
   t.regex(found("bond", 140, "own"), /own takes VLAN 140/);
   t.regex(found("bond", 110, "own", "10.20.7.5"), /would lock out/);
   t.is(parseRefusal("sh: 1: sudo: not found", 127).problem, "sudo");
+});
+
+test("an operator among the servers' addresses has to be named", (t) => {
+const lists = [[], ["203.0.113.0/24"], ["203.0.113.100"]];
+t.deepEqual(lists.map((operators) => mayLogIn(cloudOf("three-servers", { firewall: { operators } }), "203.0.113.100")), [false, false, true]);
 });

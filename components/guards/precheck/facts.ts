@@ -82,7 +82,7 @@ export interface HostFacts {
   readonly os: { readonly id: string; readonly version: string; readonly name: string };
   readonly architecture: string;
   readonly processors?: number;
-  /** The address that this machine or the bastion logs in from, if `firewall.operators` is set. */
+  /** The address that this machine or the bastion logs in from. */
   readonly client?: string;
   readonly virtualisation: boolean;
   readonly processor?: Processor;

@@ -68,8 +68,7 @@ async function hostFacts(
   config: string,
 ): Promise<HostFacts | Unreached> {
   // Outside of sudo, which hides it.
-  const client =
-    cloud.firewall.operators.length > 0 ? ' && echo "@@ client" && echo "$SSH_CLIENT"' : "";
+  const client = ' && echo "@@ client" && echo "$SSH_CLIENT"';
   const ssh = [
     "ssh",
     "-F",

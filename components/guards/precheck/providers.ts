@@ -1,9 +1,8 @@
 import type { Cloud } from "../../config";
 import { EXTERNAL, physicalNetworksOn, portsNeeded } from "../../config/layout";
 import { usesVlan } from "../../config/providers";
-import { contains } from "../../config/spans";
-import { hostPeers } from "../../hosts/peers";
 import type { Known } from "./judge";
+import { mayLogIn } from "../../hosts/firewall";
 
 /** What would cut a host off: a port that Open vSwitch can't take, and a firewall without this machine. */
 
@@ -50,14 +49,7 @@ export function judgeProviders(cloud: Cloud, { at, deployed, facts, host }: Know
 }
 
 export function judgeOperators(cloud: Cloud, { at, facts: { client } }: Known): void {
-  const { operators, trusted } = cloud.firewall;
-  if (
-    client &&
-    ![...operators, ...trusted, ...hostPeers(cloud), "127.0.0.0/8"].some((range) =>
-      contains(range, client),
-    )
-  )
-    at("ssh", "firewall.operators")(
+  if (client && !mayLogIn(cloud, client)) at("ssh", "firewall.operators")(
       `this login comes from ${client}, which the firewall would lock out`,
       `add ${client}`,
     );
