@@ -245,8 +245,8 @@ async function faults(lab: Lab): Promise<Fault[]> {
       heals: EVACUATED,
       on: "compute",
       // The lab plugs them in when the host starts again.
-      inject: cables(Object.values(NICS), "down"),
-      undo: cables(Object.values(NICS), "up"),
+      inject: cables([NICS.management, NICS.tunnel, NICS.storage, NICS.external], "down"),
+      undo: cables([NICS.management, NICS.tunnel, NICS.storage, NICS.external], "up"),
     },
     {
       name: "a controller and its BMC lose power",

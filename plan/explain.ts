@@ -5,6 +5,7 @@ import { chooseAmong, didYouMean } from "../components/config/errors";
 import type { StepDocument } from "../components/core/document";
 import { documentOf, nameOf, type Plan, type PlanStep, type ResourceState } from "./plan";
 import { plural } from "../components/core/text";
+import { ownNetworks } from "../components/config/layout";
 
 /** What is asked about. */
 interface Subject {
@@ -121,7 +122,7 @@ function explainHost({ cloud, plan }: Subject, host: HostConfig): string {
   );
   const services = servicesOf(cloud, host);
   return sections(`${host.name}: a host with the roles ${host.roles.join(", ")}`, {
-    addresses: Object.entries(host.addresses).map(([network, address]) => `${network} ${address}`),
+    addresses: ownNetworks(cloud).map((network) => `${network} ${host.addresses[network]}`),
     BMC: host.bmc ? `${host.bmc.address}:${host.bmc.port}` : [],
     "fails together with": `${host.failureDomain}: ${list(shares.map(({ name }) => name))}`,
     services: services.map(({ name, why }) => `${name}: ${why}`),

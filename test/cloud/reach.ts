@@ -31,8 +31,8 @@ export async function reach(lab: Lab): Promise<Reach> {
     await guests.prepare();
     const { hosts, vips } = lab.cloud;
     await guests.route([
-      ...hosts.flatMap(({ addresses: { external, ...others } }) =>
-        Object.values(others).map((address) => ({
+      ...hosts.flatMap(({ addresses: { external, management, storage, tunnel } }) =>
+        [management, tunnel, storage].map((address) => ({
           destination: `${address}/32`,
           nexthop: external,
         })),
@@ -49,7 +49,7 @@ export async function reach(lab: Lab): Promise<Reach> {
       for (const [port] of listening.matchAll(/\d+$/gm)) ports.add(port);
     }
     const addresses = [
-      ...hosts.flatMap((host) => Object.values(host.addresses)),
+      ...new Set(hosts.flatMap((host) => Object.values(host.addresses))),
       vips.internal,
       vips.public,
     ];

@@ -53,7 +53,7 @@ test.before(async () => {
     const image = await Image.open(role);
     subjects.set(`${name} ${host}`, { plan, host, image });
     image.must(`hostname ${host}`);
-    for (const address of Object.values(addresses))
+    for (const address of new Set(Object.values(addresses)))
       image.must(`ip address add ${address}/32 dev lo`);
     image.must("sh -s", stdin(plan, `base-runner-${host}`));
     image.must(`${RUNNER} --secrets`, stdin(plan, `base-secrets-${host}`));

@@ -1,6 +1,6 @@
 import test from "ava";
 import fc from "fast-check";
-import { ConfigError, hostsWith, type NetworkName } from "../../components/config";
+import { ConfigError, hostsWith, type NetworkName, resolveSource } from "../../components/config";
 import {
   type Options,
   parsedCloud,
@@ -39,7 +39,7 @@ test("the five-host cloud is understood", (t) => {
     management: "10.77.0.31",
     tunnel: "10.77.1.31",
     storage: "10.77.2.31",
-    external: "10.77.3.200",
+    external: "10.77.3.200", api: "10.77.3.200", replication: "10.77.2.31",
   });
   t.deepEqual(cloud.hosts[0]!.bmc, {
     protocol: "ipmi",
@@ -139,7 +139,7 @@ test("one bad host does not hide the mistakes of the others", (t) => {
 test("all mistakes are listed, those of form and those of meaning", (t) => {
   const options = validOptions();
   set(options, "hosts[1].id", 11);
-  set(options, "vips.public", "10.77.0.20");
+  set(options, "vips.public", "10.77.9.20");
   set(options, "keystone.proceses", 3);
   set(options, "haproxy", { serverTimeout: "5" });
   set(options, "backend", "docker");
@@ -197,7 +197,13 @@ test("property: a VIP on a host is always found", (t) => {
   );
 });
 
-test("property: one controller fewer or more is always refused", (t) => {
+/** Its mistakes, or else its warnings about the list of hosts. */
+function remarks(options: Options): readonly string[] {
+const mistakes = mistakesIn(options);
+return mistakes.length > 0 ? mistakes : resolveSource({ raw: options, mistakes: [] }, { project: "openstack-ha", stack: "dev" }).warnings.filter((line) => line.startsWith("openstack-ha:hosts:"));
+}
+
+test("property: one controller fewer or more is always an error or a warning", (t) => {
   fc.assert(
     fc.property(anyCloud, fc.boolean(), (options, more) => {
       const hosts = hostsOf(options);
@@ -207,7 +213,7 @@ test("property: one controller fewer or more is always refused", (t) => {
       // What else it carries stays.
       else if (others.length > 0) controller.roles = others;
       else hosts.splice(hosts.indexOf(controller), 1);
-      const lines = mistakesIn(options);
+      const lines = remarks(options);
       t.is(lines.length, 1);
       t.regex(
         lines[0]!,
@@ -217,7 +223,7 @@ test("property: one controller fewer or more is always refused", (t) => {
   );
 });
 
-test("property: where servers run, a host too few for packets or disks is always refused", (t) => {
+test("property: where servers run, a host too few for packets or disks is always an error or a warning", (t) => {
   const LEAST = { network: 2, storage: 3 } as const;
   fc.assert(
     fc.property(anyCloud, fc.constantFrom("network", "storage"), (options, role) => {
@@ -229,7 +235,7 @@ test("property: where servers run, a host too few for packets or disks is always
         const left = host.roles.filter((each) => each !== role);
         host.roles = left.length > 0 ? left : ["compute"];
       }
-      const lines = mistakesIn(options);
+      const lines = remarks(options);
       t.is(lines.length, 1, lines.join("\n"));
       t.regex(
         lines[0]!,

@@ -12,8 +12,7 @@ import {
   ownOptions,
   parseSource,
   withFiles,
-  type Cloud,
-} from "../../components/config";
+  type Cloud, resolveSource } from "../../components/config";
 import { didYouMean } from "../../components/config/errors";
 import { LAB_DEFAULTS, withLabDefaults } from "../../components/config/lab-defaults";
 import {
@@ -206,9 +205,7 @@ test("five controllers outlive the loss of a rack of two, not of three", (t) => 
   set(options, "hosts[4].roles", ["controller", "storage"]);
   set(options, "hosts[5]", { name: "cmp2", id: 22, roles: ["compute"], failureDomain: "rack3" });
   t.deepEqual(mistakesIn(options), []);
-  set(options, "hosts[4].failureDomain", "rack1");
-  t.deepEqual(mistakesIn(options), [
-    "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
+  set(options, "hosts[4].failureDomain", "rack1"); t.deepEqual(resolveSource(withFiles(options), { project, stack: "dev" }).warnings, [ "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
       "Fix: place at most 2 in one failure domain. If there is only one, set it for all hosts",
   ]);
 });
@@ -370,14 +367,14 @@ test("mistakes in the file are told by its name and the key there, with the word
     set(inventory, "nics.storage.nmae", "x");
     set(inventory, "ssh.user", "a b");
   });
-  set(stack, "vips.public", "10.20.0.10");
+  set(stack, "vips.public", "10.20.7.10");
   t.deepEqual(
     mistakesIn(stack, folder).map((line) => line.split(". Fix: ")[0]),
     [
       'inventory/prod.yaml: ssh.user: "a b" is not a user name',
       "inventory/prod.yaml: nics.storage.nmae: there is no such option",
       "inventory/prod.yaml: hosts[1].id: 11 is already used by host ctl1",
-      "openstack-ha:vips.public: 10.20.0.10 is not a host address of the external network 203.0.113.0/24",
+      "openstack-ha:vips.public: 10.20.7.10 is not a host address of the external network 203.0.113.0/24",
     ],
   );
 });
@@ -426,8 +423,7 @@ test("every option is described, and a default in words is the default in fact",
         const said = /Default: ([^;]+)\.$/.exec(description)?.[1]?.split(", ") ?? [];
         t.deepEqual(
           said,
-          (node.default as { name: string }[]).map(({ name }) => name),
-          path,
+          (node.default as ({ name: string } | string)[]).map((each) => typeof each === "string" ? each : each.name), path,
         );
       } else {
         const said = /Default(?: in the lab)?:? ([^\s,]+?)[.,:;]?(?=[\s,]|$)/.exec(

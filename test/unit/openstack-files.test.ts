@@ -160,7 +160,7 @@ test("packets are switched in the kernel, or in userspace by a bridge that has t
       t.true(ids.includes(`ovn-bridge-datapath-type=${userspace ? "netdev" : "system"}`));
       t.true(ids.includes(`ovn-cms-options=${gateway ? "enable-chassis-as-gw" : ""}`));
       t.true(ids.includes(`ovn-bridge-mappings=${gateway ? "external:br-ex" : ""}`));
-      t.is(params.external_bridge, gateway ? "br-ex" : "");
+      t.deepEqual(params.providers, gateway ? ["external:br-ex:prv0"] : []);
       t.is(params.bridge_address, userspace ? `${addresses.tunnel}/24` : "");
       const networks = files.filter((file) => file.startsWith("/etc/systemd/network/"));
       t.deepEqual(networks, [

@@ -111,7 +111,7 @@ test("a client of Ceph waits until Ceph answers on the host, and for its own key
     }
     for (const host of hosts(plan, "ceph-client")) {
       for (const other of hosts(plan, "ceph")) {
-        t.true(plan.named(`ceph-client-verify-${host}`).dependsOn.includes(`ceph-start-${other}`));
+        t.true(before(plan, `ceph-start-${other}`, `ceph-client-verify-${host}`));
       }
     }
     // ceph.conf is the clients' too, and Ceph's daemons read it.

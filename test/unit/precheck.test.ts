@@ -1,7 +1,7 @@
 import test from "ava";
 import { uuidFor } from "../../components/core/render";
 import { servicesOf } from "../../components/services";
-import { portsNeeded } from "../../components/config/inventory";
+import { portsNeeded } from "../../components/config/layout";
 import { networkNames, type Cloud, type HostConfig } from "../../components/config";
 import { sshKeyPair } from "../../components/secrets";
 import { keyOf, publicKey, table } from "../../components/guards/precheck";
@@ -50,7 +50,7 @@ function link(name: string, address: string, more: Partial<Link> = {}): Link {
 }
 
 function goodHost(host: HostConfig): HostFacts {
-  const needed = portsNeeded(host.roles, true);
+  const needed = portsNeeded(cloud, host.roles);
   const one = mac(host.id, 1);
   const vlan = (name: string, id: number): Link =>
     link(name, one, { parent: name.split(".")[0]!, vlan: id });
@@ -107,7 +107,7 @@ function goodHost(host: HostConfig): HostFacts {
       .filter((network) => needed.includes(network))
       .flatMap((network) =>
         cloud.hosts
-          .filter((peer) => peer !== host && portsNeeded(peer.roles, true).includes(network))
+          .filter((peer) => peer !== host && portsNeeded(cloud, peer.roles).includes(network))
           .map((peer) => ({
             network,
             to: peer.addresses[network],

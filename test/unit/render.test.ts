@@ -61,12 +61,15 @@ for (const { name } of clouds) {
   });
 }
 
+/** One cloud can't have them all. examples/ has them, and layouts.test.ts checks their files. */
+const OF_LAYOUTS = /^(?:networks\.(?:api|replication)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends)/;
+
 test("the cloud of five sets every option there is, and none to its default", (t) => {
   const same: string[] = [];
   visit(jsonSchema(), five.options, "", same);
   // The rest is about what a stack is, or is secret; another backend's options are not the lab's.
   t.deepEqual(
-    same.filter((option) => !/^(?:inventory|libvirt)\./.test(option)),
+    same.filter((option) => !/^(?:inventory|libvirt)\./.test(option) && !OF_LAYOUTS.test(option)),
     [
       "backend",
       "highAvailability",
@@ -194,9 +197,9 @@ test("a unit is started again for each file that its configure step writes", (t)
               !/\/(?:fernet|credential)-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
                 file,
               ),
-          )
-          .sort(),
-        `${service} on ${host}`,
+)
+// The watch over the links has its own list. nova-compute reads the disks for each resize, and the step itself loads the flows.
+.filter((file) => !/-uplink\.service$|\/ovn-chassis\/|\/disks-by-host|\/host-senders$|\/ovs-vswitchd/.test(file)).sort(), `${service} on ${host}`,
       );
     }
   }

@@ -12,18 +12,18 @@ import {
   servicesOf,
 } from "../../components/services";
 import type { Cloud } from "../../components/config";
-import { parsedCloud } from "../fixtures/config/fixtures";
+import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
 
 // What the definitions of the services have to agree on.
 
-const parsed: readonly Cloud[] = clouds.map(({ stack, options }) => parsedCloud(options, stack));
+const parsed: readonly Cloud[] = [...clouds.map(({ stack, options }) => parsedCloud(options, stack)), ...["existing-ceph", "two-ports", "two-servers"].map((name) => parsedCloud(readStackFile(`examples/${name}.yaml`), "site"))];
 
 test("each service has a check, which changes nothing and never waits", (t) => {
   for (const cloud of parsed) {
     for (const entry of servicesIn(cloud)) {
       for (const host of hostsRunning(cloud, entry)) {
-        const verify = scriptFile(entry.check(cloud, host).verify!);
+        const verify = scriptFile([entry.check(cloud, host).verify!].flat().at(-1)!);
         t.regex(verify, /^verify\(\) \{/m, entry.name);
         t.notRegex(verify, /^\s*(?:change|changed|wait_for|sleep|fail)\b/m, entry.name);
       }
@@ -34,7 +34,7 @@ test("each service has a check, which changes nothing and never waits", (t) => {
 test("a service that has a check of its own uses it", (t) => {
   const used = parsed.flatMap((cloud) =>
     servicesIn(cloud).flatMap((entry) =>
-      hostsRunning(cloud, entry).map((host) => entry.check(cloud, host).verify),
+      hostsRunning(cloud, entry).flatMap((host) => entry.check(cloud, host).verify),
     ),
   );
   const files = fs.readdirSync("components", { encoding: "utf8", recursive: true });
@@ -59,14 +59,14 @@ test("no two services of a host share a port, in any cloud", (t) => {
 
 test("a frontend is at a port of its service", (t) => {
   for (const { name, frontends = [], ports } of SERVICES) {
-    for (const { name: frontend, port, vips, check, checkPort, mode } of frontends) {
+    for (const { name: frontend, behind, port, vips, check, checkPort, mode } of frontends) {
       t.true(frontend === name || frontend.startsWith(`${name}-`), frontend);
       t.true(
         ports.some((each) => each.port === port && each.protocol === "tcp"),
         frontend,
       );
       t.true(check.startsWith("/"), frontend);
-      t.true(vips.length > 0 && new Set(vips).size === vips.length, frontend);
+      t.true((vips.length > 0) === (behind === undefined) && new Set(vips).size === vips.length, frontend);
       // What does not speak HTTP is asked at another port.
       t.is(checkPort !== undefined, mode === "tcp", frontend);
     }

@@ -92,9 +92,11 @@ attach_encrypted_volume = false
 resize = true
 
 [network]
+floating_network_name = external
 public_network_id = net
 
 [network-feature-enabled]
+floating_ips = true
 api_extensions = router,quotas
 
 [dashboard]

@@ -103,7 +103,7 @@ export const pacemaker: Service = {
   stages: {
     configure: {
       content: (target) => {
-        const sbd = sbdFiles(target.cloud);
+        const sbd = sbdFiles(target.cloud, target.host.name);
         return {
           ...sbd,
           directories: { [CHECKED_DEVICES]: { purge: true } },

@@ -36,7 +36,7 @@ export function sbdParams(cloud: Cloud): NonNullable<StepContent["params"]> {
   };
 }
 
-export function sbdFiles(cloud: Cloud): Pick<StepContent, "absent" | "files"> {
+export function sbdFiles(cloud: Cloud, name: string): Pick<StepContent, "absent" | "files"> {
   // The drop-in stays: SBD may have to start again before the switch is complete.
   if (!usesSbd(cloud)) return { absent: [PLANNED] };
   // A host that boots quickly must not join while the others still wait for its reset.
@@ -47,7 +47,9 @@ export function sbdFiles(cloud: Cloud): Pick<StepContent, "absent" | "files"> {
         content: lines(
           `SBD_DELAY_START=${delay}`,
           "SBD_MOVE_TO_ROOT_CGROUP=auto",
-          "SBD_PACEMAKER=yes",
+          // It would look for itself in Pacemaker under the system's host name, which may have a domain.
+`SBD_OPTS="-n ${name}"`,
+"SBD_PACEMAKER=yes",
           "SBD_STARTMODE=always",
           "SBD_SYNC_RESOURCE_STARTUP=yes",
           "SBD_TIMEOUT_ACTION=flush,reboot",

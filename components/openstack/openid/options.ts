@@ -11,8 +11,8 @@ const openid = z
       .describe("Of the provider in Keystone, and of its users' domain. Default sso.")
       .default("sso"),
     title: oneLine
-      .describe("What the dashboard's login page calls it. Default: Company login.")
-      .default("Company login"),
+      .describe("What the dashboard's login page calls it. Default SSO.")
+      .default("SSO"),
     issuer: text(
       /^https:\/\/[\w.:/~%-]+$/,
       "is not the URL of an OpenID provider",

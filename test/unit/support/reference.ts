@@ -35,7 +35,7 @@ function secretsTable(): string {
   const rows = Object.entries(secretCatalogue)
     .filter(([, { of }]) => of === undefined)
     .map(([name, { fixed, kind, meaning, per }]) => [
-      `\`${name}${per === "host" ? "-HOST" : ""}\``,
+      `\`${name}${per === "host" ? "-HOST" : per === "name" ? "-BACKEND-OPTION" : ""}\``,
       kind === "password" ? kind : "key",
       fixed ? `${meaning}. It can't be rotated yet` : meaning,
     ]);
