@@ -143,7 +143,8 @@ function checkControllers(
     warn(
       "hosts",
       `${count} controllers survive no more failures than ${count - 1}`,
-      `use ${count - 1} or ${count + 1}`);
+      `use ${count - 1} or ${count + 1}`,
+    );
   }
 
   const domains = new Map<string, PlacedHost[]>();

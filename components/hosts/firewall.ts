@@ -141,11 +141,12 @@ function peersChain(target: Target): string[] {
 
 /** What `peersChain` does with SSH from this address. */
 export function mayLogIn(cloud: Target["cloud"], address: string): boolean {
-const { operators, trusted } = cloud.firewall;
-const isIn = (ranges: readonly string[]): boolean => ranges.some((range) => contains(range, address));
-const [listed, tenants] = [[...operators, ...trusted], tenantRanges(cloud)];
-if (isIn(["127.0.0.0/8", ...hostPeers(cloud), ...named(listed, tenants)])) return true;
-return !isIn(tenants) && (operators.length === 0 || isIn(listed));
+  const { operators, trusted } = cloud.firewall;
+  const isIn = (ranges: readonly string[]): boolean =>
+    ranges.some((range) => contains(range, address));
+  const [listed, tenants] = [[...operators, ...trusted], tenantRanges(cloud)];
+  if (isIn(["127.0.0.0/8", ...hostPeers(cloud), ...named(listed, tenants)])) return true;
+  return !isIn(tenants) && (operators.length === 0 || isIn(listed));
 }
 
 function named(ranges: readonly string[], tenants: readonly string[]): string[] {

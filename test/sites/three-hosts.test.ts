@@ -222,7 +222,9 @@ test.serial(
 
     const began = Date.now();
     await power(site.lab, "off", victim);
-await eventually("all servers", 900, () => Promise.all(servers.map((each) => guests.reached(each))));
+    await eventually("all servers", 900, () =>
+      Promise.all(servers.map((each) => guests.reached(each))),
+    );
     t.log(`all servers answer after ${seconds(Date.now() - began)} s`);
     await untilHealthy(site.lab, 900);
     t.log(`healthy after ${seconds(Date.now() - began)} s`);

@@ -39,7 +39,9 @@ test("the five-host cloud is understood", (t) => {
     management: "10.77.0.31",
     tunnel: "10.77.1.31",
     storage: "10.77.2.31",
-    external: "10.77.3.200", api: "10.77.3.200", replication: "10.77.2.31",
+    external: "10.77.3.200",
+    api: "10.77.3.200",
+    replication: "10.77.2.31",
   });
   t.deepEqual(cloud.hosts[0]!.bmc, {
     protocol: "ipmi",
@@ -199,8 +201,13 @@ test("property: a VIP on a host is always found", (t) => {
 
 /** Its mistakes, or else its warnings about the list of hosts. */
 function remarks(options: Options): readonly string[] {
-const mistakes = mistakesIn(options);
-return mistakes.length > 0 ? mistakes : resolveSource({ raw: options, mistakes: [] }, { project: "openstack-ha", stack: "dev" }).warnings.filter((line) => line.startsWith("openstack-ha:hosts:"));
+  const mistakes = mistakesIn(options);
+  return mistakes.length > 0
+    ? mistakes
+    : resolveSource(
+        { raw: options, mistakes: [] },
+        { project: "openstack-ha", stack: "dev" },
+      ).warnings.filter((line) => line.startsWith("openstack-ha:hosts:"));
 }
 
 test("property: one controller fewer or more is always an error or a warning", (t) => {

@@ -12,7 +12,9 @@ import {
   ownOptions,
   parseSource,
   withFiles,
-  type Cloud, resolveSource } from "../../components/config";
+  type Cloud,
+  resolveSource,
+} from "../../components/config";
 import { didYouMean } from "../../components/config/errors";
 import { LAB_DEFAULTS, withLabDefaults } from "../../components/config/lab-defaults";
 import {
@@ -205,7 +207,9 @@ test("five controllers outlive the loss of a rack of two, not of three", (t) => 
   set(options, "hosts[4].roles", ["controller", "storage"]);
   set(options, "hosts[5]", { name: "cmp2", id: 22, roles: ["compute"], failureDomain: "rack3" });
   t.deepEqual(mistakesIn(options), []);
-  set(options, "hosts[4].failureDomain", "rack1"); t.deepEqual(resolveSource(withFiles(options), { project, stack: "dev" }).warnings, [ "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
+  set(options, "hosts[4].failureDomain", "rack1");
+  t.deepEqual(resolveSource(withFiles(options), { project, stack: "dev" }).warnings, [
+    "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
       "Fix: place at most 2 in one failure domain. If there is only one, set it for all hosts",
   ]);
 });
@@ -423,7 +427,10 @@ test("every option is described, and a default in words is the default in fact",
         const said = /Default: ([^;]+)\.$/.exec(description)?.[1]?.split(", ") ?? [];
         t.deepEqual(
           said,
-          (node.default as ({ name: string } | string)[]).map((each) => typeof each === "string" ? each : each.name), path,
+          (node.default as ({ name: string } | string)[]).map((each) =>
+            typeof each === "string" ? each : each.name,
+          ),
+          path,
         );
       } else {
         const said = /Default(?: in the lab)?:? ([^\s,]+?)[.,:;]?(?=[\s,]|$)/.exec(

@@ -77,7 +77,9 @@ test("the files are for the interfaces that the inventory names", (t) => {
   const { document } = step("pacemaker-bootstrap-ctl1");
   const cib = JSON.stringify(document);
   t.true(cib.includes("bond0.110") && cib.includes("bond0.140"));
-  t.deepEqual(step("ovn-chassis-start-net1").document.params?.providers, ["external:br-ex:bond1.140"]);
+  t.deepEqual(step("ovn-chassis-start-net1").document.params?.providers, [
+    "external:br-ex:bond1.140",
+  ]);
   t.is(step("ovn-chassis-start-cmp1").document.params?.bridge_address, "");
   const files = step("ovn-chassis-configure-net1").document.files ?? {};
   t.true("/etc/systemd/network/zz-bond1.140.network" in files);

@@ -238,6 +238,11 @@ test("the precheck knows which ports can be shared, and who would be locked out"
 });
 
 test("an operator among the servers' addresses has to be named", (t) => {
-const lists = [[], ["203.0.113.0/24"], ["203.0.113.100"]];
-t.deepEqual(lists.map((operators) => mayLogIn(cloudOf("three-servers", { firewall: { operators } }), "203.0.113.100")), [false, false, true]);
+  const lists = [[], ["203.0.113.0/24"], ["203.0.113.100"]];
+  t.deepEqual(
+    lists.map((operators) =>
+      mayLogIn(cloudOf("three-servers", { firewall: { operators } }), "203.0.113.100"),
+    ),
+    [false, false, true],
+  );
 });

@@ -62,7 +62,8 @@ for (const { name } of clouds) {
 }
 
 /** One cloud can't have them all. examples/ has them, and layouts.test.ts checks their files. */
-const OF_LAYOUTS = /^(?:networks\.(?:api|replication)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends)/;
+const OF_LAYOUTS =
+  /^(?:networks\.(?:api|replication)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends)/;
 
 test("the cloud of five sets every option there is, and none to its default", (t) => {
   const same: string[] = [];
@@ -197,9 +198,16 @@ test("a unit is started again for each file that its configure step writes", (t)
               !/\/(?:fernet|credential)-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
                 file,
               ),
-)
-// The watch over the links has its own list. nova-compute reads the disks for each resize, and the step itself loads the flows.
-.filter((file) => !/-uplink\.service$|\/ovn-chassis\/|\/disks-by-host|\/host-senders$|\/ovs-vswitchd/.test(file)).sort(), `${service} on ${host}`,
+          )
+          // The watch over the links has its own list. nova-compute reads the disks for each resize, and the step itself loads the flows.
+          .filter(
+            (file) =>
+              !/-uplink\.service$|\/ovn-chassis\/|\/disks-by-host|\/host-senders$|\/ovs-vswitchd/.test(
+                file,
+              ),
+          )
+          .sort(),
+        `${service} on ${host}`,
       );
     }
   }

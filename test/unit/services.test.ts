@@ -17,7 +17,12 @@ import { clouds } from "./support/clouds";
 
 // What the definitions of the services have to agree on.
 
-const parsed: readonly Cloud[] = [...clouds.map(({ stack, options }) => parsedCloud(options, stack)), ...["existing-ceph", "two-ports", "two-servers"].map((name) => parsedCloud(readStackFile(`examples/${name}.yaml`), "site"))];
+const parsed: readonly Cloud[] = [
+  ...clouds.map(({ stack, options }) => parsedCloud(options, stack)),
+  ...["existing-ceph", "two-ports", "two-servers"].map((name) =>
+    parsedCloud(readStackFile(`examples/${name}.yaml`), "site"),
+  ),
+];
 
 test("each service has a check, which changes nothing and never waits", (t) => {
   for (const cloud of parsed) {
@@ -66,7 +71,10 @@ test("a frontend is at a port of its service", (t) => {
         frontend,
       );
       t.true(check.startsWith("/"), frontend);
-      t.true((vips.length > 0) === (behind === undefined) && new Set(vips).size === vips.length, frontend);
+      t.true(
+        vips.length > 0 === (behind === undefined) && new Set(vips).size === vips.length,
+        frontend,
+      );
       // What does not speak HTTP is asked at another port.
       t.is(checkPort !== undefined, mode === "tcp", frontend);
     }

@@ -49,7 +49,8 @@ export function judgeProviders(cloud: Cloud, { at, deployed, facts, host }: Know
 }
 
 export function judgeOperators(cloud: Cloud, { at, facts: { client } }: Known): void {
-  if (client && !mayLogIn(cloud, client)) at("ssh", "firewall.operators")(
+  if (client && !mayLogIn(cloud, client))
+    at("ssh", "firewall.operators")(
       `this login comes from ${client}, which the firewall would lock out`,
       `add ${client}`,
     );

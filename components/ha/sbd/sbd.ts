@@ -48,8 +48,8 @@ export function sbdFiles(cloud: Cloud, name: string): Pick<StepContent, "absent"
           `SBD_DELAY_START=${delay}`,
           "SBD_MOVE_TO_ROOT_CGROUP=auto",
           // It would look for itself in Pacemaker under the system's host name, which may have a domain.
-`SBD_OPTS="-n ${name}"`,
-"SBD_PACEMAKER=yes",
+          `SBD_OPTS="-n ${name}"`,
+          "SBD_PACEMAKER=yes",
           "SBD_STARTMODE=always",
           "SBD_SYNC_RESOURCE_STARTUP=yes",
           "SBD_TIMEOUT_ACTION=flush,reboot",

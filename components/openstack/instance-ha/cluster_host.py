@@ -55,7 +55,7 @@ def ask_to_fence(name: str, option: str, seconds: int, controllers: int) -> None
 
 
 def main() -> None:
-    import openstack  # pylint: disable=import-outside-toplevel # instance-ha.py loads it only where it works
+    import openstack  # type: ignore[import-not-found]  # instance-ha.py loads it only where it works
 
     _, path, name = sys.argv
     with open(path, encoding="utf-8") as file:

@@ -25,7 +25,6 @@ bridge_up() {
   ip link set "$2" up
 }
 
-
 if [[ -n $address ]]; then
   take_address() {
     ovs-vsctl --timeout 20 --may-exist add-br "$bridge" -- set Bridge "$bridge" datapath_type=netdev \

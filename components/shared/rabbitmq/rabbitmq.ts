@@ -37,7 +37,12 @@ export const rabbitmq: Service = {
   reserve: ({ rabbitmq }) => ({ memoryMiB: rabbitmq.memoryHighWatermarkMiB, cpus: 0.5 }),
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
-  ports: [tcp(4369, "Erlang port mapper"), tcp(5672, "AMQP"), { ...tcp(6000, "copies of streams, up to 6500"), last: 6500 }, tcp(25672, "Erlang distribution")],
+  ports: [
+    tcp(4369, "Erlang port mapper"),
+    tcp(5672, "AMQP"),
+    { ...tcp(6000, "copies of streams, up to 6500"), last: 6500 },
+    tcp(25672, "Erlang distribution"),
+  ],
   impacts: [
     {
       files: SETTINGS,

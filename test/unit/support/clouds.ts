@@ -142,7 +142,8 @@ export const five: SnapshotCloud = {
       virtType: "kvm",
       cpuAllocationRatio: 2.5,
       reservedHostMemoryMiB: 1024,
-      minApiProcesses: 4, reservedHostCpus: 2,
+      minApiProcesses: 4,
+      reservedHostCpus: 2,
     },
     computeGroups: [
       {
@@ -168,8 +169,16 @@ export const five: SnapshotCloud = {
       },
     ],
     instanceHa: { silentSeconds: 45 },
-    neutron: { datapath: "kernel", nameservers: ["10.9.3.5"], ovnElectionMs: 5000, ipv6Pool: "2001:db8:100::/48" },
-firewall: { operators: ["172.20.0.0/16", "172.20.64.0/24", "2001:db8:8::/64"], trusted: ["198.51.100.100"] },
+    neutron: {
+      datapath: "kernel",
+      nameservers: ["10.9.3.5"],
+      ovnElectionMs: 5000,
+      ipv6Pool: "2001:db8:100::/48",
+    },
+    firewall: {
+      operators: ["172.20.0.0/16", "172.20.64.0/24", "2001:db8:8::/64"],
+      trusted: ["198.51.100.100"],
+    },
     horizon: { processes: 2, threads: 3, sessionMinutes: 90 },
     services: [...optionalServices],
     config: {

@@ -53,7 +53,9 @@ export function validCloud(most: number): fc.Arbitrary<Options> {
       const at = (network: string, id: number): string =>
         formatAddress(parseCidr(network)!.base + id);
       return {
-        networks: Object.fromEntries(networkNames.slice(0, 4).map((name, i) => [name, { cidr: cidr(i) }])),
+        networks: Object.fromEntries(
+          networkNames.slice(0, 4).map((name, i) => [name, { cidr: cidr(i) }]),
+        ),
         vips: { internal: at(cidr(0), 250), public: at(cidr(3), 120) },
         hosts,
       };
