@@ -41,7 +41,8 @@ export function apacheConf(cloud: Cloud, { addresses }: HostConfig): string {
     "Group keystone",
     `DefaultRuntimeDir /run/${UNIT}`,
     `PidFile /run/${UNIT}/pid`,
-    "ErrorLog syslog",
+    // To the journal. With `syslog`, Keystone's own messages would be lost.
+    "ErrorLog |/usr/bin/cat",
     "StartServers 1",
     "MinSpareThreads 5",
     "LimitRequestFieldSize 16384",
