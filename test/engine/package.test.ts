@@ -76,9 +76,12 @@ for (const flags of [
     await site.run(`${INIT} ${flags} -s production`);
     const { backend, hosts } = JSON.parse(
       await site.run("./cloud config check --json -s production | jq .configuration"),
-    ) as { backend: string; hosts: unknown[] };
+    ) as { backend: string; hosts: { roles: string[] }[] };
     t.is(backend, flags.split(" ")[1]!);
-    t.is(hosts.length === 3, flags.endsWith("only"));
+    t.deepEqual(
+      hosts.map(({ roles }) => roles.length),
+      flags.endsWith("only") ? [1, 1, 1] : [4, 4, 4],
+    );
   });
 }
 

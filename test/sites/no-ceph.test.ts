@@ -40,11 +40,11 @@ const KEYSTONE = "http://10.94.0.10:5000/v3";
 const CLI = `openstack --os-auth-url ${KEYSTONE} --os-project-name demo --os-project-domain-name Default network list -f value -c Name`;
 
 let provider: Awaited<ReturnType<typeof startProvider>> | undefined;
-let stopDirectory: (() => void) | undefined;
+let stopDirectory: (() => Promise<unknown>) | undefined;
 
 test.after.always(async () => {
   provider?.stop();
-  stopDirectory?.();
+  await stopDirectory?.();
   await site.dispose();
 });
 
@@ -160,6 +160,9 @@ test.serial("login: LDAP in a browser and on the command line", async (t) => {
       password,
     );
   t.is(await withPassword(PASSWORD), "office");
+  await stopDirectory!();
+  stopDirectory = startDirectory(FOLDER, DIRECTORY);
+  await untilHealthy(site.lab, 20);
   await t.throwsAsync(withPassword("wrong"), { message: /401/ });
 });
 

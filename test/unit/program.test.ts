@@ -198,7 +198,11 @@ test("explain says of a service what it waits for in the plan", (t) => {
 });
 
 /** Which provider makes a resource through the cloud's API. */
-const PROVIDERS = { providers: "providers-provider", registration: "registration-provider", content: "content-provider" };
+const PROVIDERS = {
+  providers: "providers-provider",
+  registration: "registration-provider",
+  content: "content-provider",
+};
 
 test("nothing is asked of the cloud's API before it works on every controller", (t) => {
   for (const plan of plans()) {
@@ -264,7 +268,8 @@ test("one controller is asked for the ids of Keystone's roles, after Keystone wo
 });
 
 test("controllers alone have what an identity service needs, and nothing else", (t) => {
-  for (const { name, needsCompute = false, rare } of SERVICES) { t.deepEqual(hosts(solo, name), needsCompute || rare ? [] : ["ctl1", "ctl2", "ctl3"], name);
+  for (const { name, needsCompute = false, rare } of SERVICES) {
+    t.deepEqual(hosts(solo, name), needsCompute || rare ? [] : ["ctl1", "ctl2", "ctl3"], name);
   }
   t.deepEqual(
     solo.resources.filter(({ type }) => type.startsWith("openstack:")).map(({ name }) => name),
@@ -676,7 +681,8 @@ test.serial(
         "ceph-client-verify-new",
         "ceph-configure-new",
         "ceph-install-new",
-        "ceph-start-new", "ceph-verify-new",
+        "ceph-start-new",
+        "ceph-verify-new",
         "host-new",
         "lab-disk-new",
         "lab-host-new",
@@ -690,7 +696,9 @@ test.serial(
       // Four storage hosts have three monitors, as three have. Ceph's clients wait for all of them.
       "ceph-bootstrap-*",
       "ceph-client-verify-*",
-      "ceph-start-*", "ceph-verify-*", "lab-image-storage",
+      "ceph-start-*",
+      "ceph-verify-*",
+      "lab-image-storage",
       "lab-machine",
     ]);
   },

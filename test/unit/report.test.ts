@@ -390,7 +390,17 @@ test.serial(
   "what is said of a changed file covers every file that a start step looks at, and only such as there are",
   async (t) => {
     const options = { ...development.options, services: [...optionalServices] };
-    const plans = [await planOf(options), await planOf(readStackFile("Pulumi.laptop.yaml"))];
+    const authority = "tls/production.example.pem";
+    const plans = [
+      await planOf(options),
+      await planOf({
+        ...readStackFile("Pulumi.laptop.yaml"),
+        ldap: { urls: ["ldaps://example.org"], users: "dc=org", authority },
+        openid: { issuer: "https://example.org", clientId: "cloud", authority },
+        volumeBackends: [{ name: "nfs", driver: "nfs.Driver" }],
+        secrets: { "openid-client": "secret" },
+      }),
+    ];
     const steps = plans.flatMap(stepsOf).map(({ document }) => document);
     // Or taken away, where an option leaves it out.
     const written = new Set(

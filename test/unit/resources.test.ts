@@ -63,11 +63,16 @@ test("there is a component for each service and host that the cloud has, the lab
         "registration",
         // The cloud of five has it switched off, and controllers alone have no use for it.
         ...(plan === dev ? ["content"] : []),
+        ...(cloudOf(cloud).neutron.ipv6Pool ? ["providers"] : []),
       ].sort(),
     );
     for (const { name, type } of components) {
       if (name.startsWith("host-")) {
         t.is(type, "openstack-ha:hosts:Member");
+        continue;
+      }
+      if (name === "providers") {
+        t.is(type, "openstack-ha:openstack:ProviderNetworks");
         continue;
       }
       const layer =

@@ -40,7 +40,8 @@ const api = apiService({
   },
   file: "/etc/glance/glance-api.conf",
   files: (cloud) => ({ ...keyringFile(cloud, "glance", "glance"), ...folderFiles(cloud) }),
-  paths: ["/etc/ceph/ceph.client.glance.keyring"],
+  // Its user can have any name. No other key there can be rotated.
+  paths: ["/etc/ceph/ceph.client.*"],
   // Metadata definitions that are there stay as they are.
   schema: ["glance-manage db_sync", "glance-manage db_load_metadefs"],
   options: {

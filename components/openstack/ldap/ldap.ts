@@ -102,13 +102,13 @@ function files(cloud: Cloud): ServiceFiles {
     connection_timeout: seconds,
     group_name_attribute: "cn",
     page_size: 500,
-    pool_connection_timeout: seconds,
-    pool_retry_max: 1,
+
     query_scope: "sub",
     tls_cacertfile: authority ? AUTHORITY : "/etc/ssl/certs/ca-certificates.crt",
     url: urls.join(),
-    // A pooled connection would accept an old password.
+    // A pooled connection would accept an old password, and stay broken for ten minutes after the directory restarts.
     use_auth_pool: false,
+    use_pool: false,
     use_tls: startTls && urls[0]!.startsWith("ldap:"),
     ...(bindDn && { ...osloValues({ user: bindDn }), password: secret("ldap-bind") }),
     ...osloValues({ group_tree_dn: groups, user_tree_dn: users, ...options }),

@@ -55,7 +55,7 @@ export function computeSections(cloud: Cloud, host: Pick<HostConfig, "groups">):
   return merged([
     aliases(cloud),
     devices.length > 0 ? { pci: { device_spec: [...new Set(devices)] } } : {},
-    ...own.flatMap(({ cpuModel, dedicatedCpus, sharedCpus }) => [
+    ...own.flatMap(({ cpuModel, dedicatedCpus, sharedCpus }): IniSections[] => [
       cpuModel ? { libvirt: { cpu_mode: "custom", cpu_models: cpuModel } } : {},
       dedicatedCpus ? { compute: { cpu_dedicated_set: dedicatedCpus } } : {},
       sharedCpus ? { compute: { cpu_shared_set: sharedCpus } } : {},

@@ -2,6 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as https from "node:https";
 import * as path from "node:path";
+import { once } from "node:events";
 
 /** A company's directory and OpenID provider on this machine: Debian's slapd, and oidc-provider. */
 
@@ -41,7 +42,7 @@ export function makeCertificate(folder: string, address: string): void {
 }
 
 /** It demands TLS and an account. @returns What stops it. */
-export function startDirectory(folder: string, url: string): () => void {
+export function startDirectory(folder: string, url: string): () => Promise<unknown> {
   const conf = path.join(folder, "slapd.conf");
   const lines = [
     ...["core", "cosine", "inetorgperson"].map((name) => `include /etc/ldap/schema/${name}.schema`),
@@ -61,7 +62,11 @@ export function startDirectory(folder: string, url: string): () => void {
   fs.writeFileSync(conf, `${lines.join("\n")}\n`);
   execFileSync("/usr/sbin/slapadd", ["-f", conf], { input: ENTRIES });
   const daemon = spawn("/usr/sbin/slapd", ["-f", conf, "-h", url, "-d", "0"], { stdio: "inherit" });
-  return () => void daemon.kill();
+  const ended = once(daemon, "exit");
+  return () => {
+    daemon.kill();
+    return ended;
+  };
 }
 
 const GROUPS: Record<string, string[]> = {
