@@ -224,7 +224,7 @@ function hostSpec(cloud: Cloud, host: HostConfig, authorizedKey: string): object
     name: host.name,
     role: imageName(host),
     id: host.id,
-    ...(host.fullName ? { hostname: host.fullName } : {}),
+
     addresses: Object.fromEntries(ownNetworks(cloud).map((name) => [name, host.addresses[name]])),
     // So that a changed network is applied to the host too; the lab reads it from its own descriptor.
     networks: Object.fromEntries(

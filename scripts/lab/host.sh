@@ -4,11 +4,11 @@
 verb_host() {
   need_root
   read_spec
-  local vars lab name hostname role id authorized_key bmc_address bmc_port bmc_user
+  local vars lab name role id authorized_key bmc_address bmc_port bmc_user
   local -A ADDRESS
   vars=$(jq -r '
     . as $s
-    | {lab, name, hostname: (.hostname // .name), role, id, authorized_key: .authorizedKey,
+    | {lab, name, role, id, authorized_key: .authorizedKey,
        bmc_address: .bmc.address, bmc_port: .bmc.port, bmc_user: .bmc.user}
     + (.addresses | keys | map({key: "ADDRESS[\(.)]", value: $s.addresses[.]}) | from_entries)
     | to_entries[] | "\(.key)=\(.value | @sh)"' <<<"$SPEC")
@@ -131,7 +131,7 @@ host_files() {
   local seed=$dir/seed.new network cidr file
   rm -rf "$seed"
   mkdir -p "$seed"/etc/{ssh/sshd_config.d,systemd/{network,journald.conf.d}} "$seed/root/.ssh"
-  printf '%s\n' "$hostname" >"$seed/etc/hostname"
+  printf '%s\n' "$name" >"$seed/etc/hostname"
   sha256sum <<<"$LAB/$name" | cut -c1-32 >"$seed/etc/machine-id"
   # These two are the plan's later. Another text here would replace it on hosts that run.
   printf '127.0.0.1 localhost\n\n' >"$seed/etc/hosts"

@@ -74,12 +74,15 @@ test.serial("the cloud needs its keys, and then changes nothing in the cluster",
   const before = await settings();
   const [status] = await Promise.all([
     site.up(),
+    site.rename("CTL.Example.org"),
+    site.rename("CMP1"),
     eventually("the lab's network", 300, () =>
       cluster.connect(`osha-${site.stack}`, "br-mgmt").then(() => true),
     ),
   ]);
   t.is(status, 0);
   t.is(await settings(), before);
+  t.is(await site.on("cmp1", "hostname"), "CMP1");
   t.is(await site.on("cmp1", "command -v lsscsi"), "/usr/bin/lsscsi");
 });
 

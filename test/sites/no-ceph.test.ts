@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Page } from "puppeteer-core";
-import { eventually, ignoring, type Thing } from "../../components/access/openstack";
+import { ignoring, type Thing } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/core/paths";
 import { launchBrowser } from "../cloud/dashboard";
 import { power, untilHealthy } from "../support/lab";
@@ -175,21 +175,25 @@ test.serial("login: OpenID in a browser", async (t) => {
 });
 
 test.serial("login: OpenID on the command line", async (t) => {
-  await site.on("ctl", "rm -f /tmp/said");
-  const answer = site.on(
-    "ctl",
-    `${CLI} --os-auth-type v3oidcdeviceauthz --os-identity-provider sso --os-protocol openid --os-client-id cli \
-    --os-access-token-type id_token --os-discovery-endpoint ${ISSUER}/.well-known/openid-configuration --os-cacert /etc/keystone/openid-authority.pem >/tmp/said 2>&1; cat /tmp/said`,
+  const token = await provider!.idToken("member", "cli");
+  const withToken = (command: string): Promise<string> =>
+    site.on(
+      "ctl",
+      `OS_ACCESS_TOKEN=$(cat) ${command} --os-auth-type v3oidcaccesstoken --os-identity-provider sso --os-protocol openid`,
+      token,
+    );
+  t.is(await withToken(CLI), "office");
+  const made = await withToken(
+    CLI.replace(/network list.*/, `application credential create c${Date.now()} -f json`),
   );
-  const page = await browse(
-    t,
-    await eventually("a link", 60, () =>
-      site.on("ctl", "grep -o 'https://[^ ]*user_code=[A-Z-]*' /tmp/said"),
-    ),
+  const { id, secret } = JSON.parse(
+    made.replace(/"(?:ID|Secret)"/g, (key) => key.toLowerCase()),
+  ) as { id: string; secret: string };
+  const command = `${CLI.replace(/--os-project\S+ \S+/g, "")} --os-auth-type v3applicationcredential --os-application-credential-id ${id}`;
+  t.is(
+    await site.on("ctl", `OS_APPLICATION_CREDENTIAL_SECRET=$(cat) ${command}`, secret),
+    "office",
   );
-  await submit(page);
-  await atProvider(page);
-  t.regex(await answer, /^office$/m);
 });
 
 test.serial("login: only the provider's tokens for this cloud count", async (t) => {

@@ -16,7 +16,7 @@ const site = new Site("threetest", {
   networks: { management: LAN, external: LAN },
   vips: { internal: "10.92.0.9", public: "10.92.0.10" },
   hosts: HOSTS.map((name, i) => ({
-    name: i === 1 ? `${name}.example.org` : name,
+    name,
     id: 11 + i,
     roles: ["controller", "compute", "network", "storage"],
   })),
@@ -47,7 +47,8 @@ async function running(): Promise<string[]> {
 }
 
 test.serial("they become a healthy cloud, and keep their names", async (t) => {
-  t.is(await site.up(), 0);
+  const [status] = await Promise.all([site.up(), site.rename("two.example.org")]);
+  t.is(status, 0);
   t.is(await site.on("two", "hostname"), "two.example.org");
 });
 
@@ -250,16 +251,16 @@ test.serial("it passes the smoke tests of Tempest", async (t) => {
 
 test.serial("a host is drained, replaced and rebooted, and a server keeps running", async (t) => {
   const { api, guests } = await tenant(t, site);
-  const server = await guests.boot("server", "two");
+  const server = await guests.boot("server", "one");
   await guests.reached(server);
   await guests.ssh(server.floating, "echo kept >/tmp/note");
-  t.is(await site.up({ "hosts[1].state": "drained" }), 0);
-  t.not(await hostOf(api, server), "two");
-  t.regex(await site.on("two", "ceph osd stat"), /3 up.* 3 in/);
+  t.is(await site.up({ "hosts[0].state": "drained" }), 0);
+  t.not(await hostOf(api, server), "one");
+  t.regex(await site.on("one", "ceph osd stat"), /3 up.* 3 in/);
 
-  await site.on("two", "systemctl stop pacemaker corosync");
-  await power(site.lab, "off", "two");
-  t.is(await site.up({ "hosts[1].state": "active", "hosts[1].rebuild": 2 }), 0);
+  await site.on("one", "systemctl stop pacemaker corosync");
+  await power(site.lab, "off", "one");
+  t.is(await site.up({ "hosts[0].state": "active", "hosts[0].rebuild": 2 }), 0);
   await printed(`host reboot ${await hostOf(api, server)}`);
   t.is(await guests.ssh(server.floating, "cat /tmp/note"), "kept\n");
 });

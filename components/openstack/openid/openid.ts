@@ -71,6 +71,7 @@ export const openid: Service = {
           domain: cloud.openid!.name,
           files: [...FILES, DISCOVERED],
           identity: hostUrl(host.addresses.management, KEYSTONE_PORT, "/v3"),
+          minutes: 60 * cloud.openid!.membershipHours,
           rules: JSON.stringify(rules(cloud)),
         }),
         secrets: ["keystone-admin"],

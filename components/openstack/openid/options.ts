@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { oneLine, pemFile, text, userDomain } from "../../config/primitives";
+import { oneLine, pemFile, text, userDomain, integer } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
 
 const word = (what: string) =>
@@ -27,7 +27,7 @@ const openid = z
       examples: ["openstack"],
     }),
     cliClientId: word("the id of a client")
-      .describe("A client without a secret, for the command line. Default none.")
+      .describe("Another client whose tokens count, for the command line. Default none.")
       .optional(),
     scopes: z
       .array(word("a scope"))
@@ -36,6 +36,9 @@ const openid = z
     nameClaim: word("the name of a claim")
       .describe("Claim with a user's name. Default preferred_username.")
       .default("preferred_username"),
+    membershipHours: integer(0, 8760, 24).describe(
+      "Hours after a login for which Keystone remembers the user's groups. Application credentials work so long. Default 24.",
+    ),
     groupsClaim: word("the name of a claim")
       .describe("Claim with a user's groups. Default groups.")
       .default("groups"),

@@ -24,7 +24,7 @@ ensure() {
 
 register() {
   ensure_domain
-  ensure identity_provider "identity_providers/$provider" "$(jq -c '{enabled: true, remote_ids: [.issuer]}' <<<"$published")" "{\"domain_id\": \"$(domain_id)\"}"
+  ensure identity_provider "identity_providers/$provider" "$(jq -c "{authorization_ttl: $(param minutes), enabled: true, remote_ids: [.issuer]}" <<<"$published")" "{\"domain_id\": \"$(domain_id)\"}"
   ensure mapping "mappings/$provider" "{\"rules\": $(param rules)}"
   ensure protocol "identity_providers/$provider/protocols/openid" "{\"mapping_id\": \"$provider\"}"
 }

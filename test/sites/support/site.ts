@@ -1,16 +1,17 @@
 import * as fs from "node:fs";
 import { parse, stringify } from "yaml";
-import { type Json, OpenStack, type Thing } from "../../../components/access/openstack";
-import { onHost } from "../../../components/access/ssh";
+import { type Json, OpenStack, type Thing, eventually } from "../../../components/access/openstack";
+import { onHost, sshConfig } from "../../../components/access/ssh";
 import { initialState } from "../../cloud/support/machine";
 import { Scratch } from "../../cloud/support/scratch";
 import { type Options, set, stackFileText } from "../../fixtures/config/fixtures";
-import { type Lab, openLab } from "../../support/lab";
+import { type Lab, openLab, run } from "../../support/lab";
 import { type Guest, Guests } from "../../../components/access/guests";
 import type { ExecutionContext } from "ava";
 import { floatingNetwork } from "../../../components/config/providers";
 import { collect } from "../../../components/core/process";
 import { ROOT } from "../../../components/core/paths";
+import { shortName } from "../../../components/config";
 
 /** A lab in the shape of a site. */
 export class Site extends Scratch {
@@ -45,6 +46,14 @@ export class Site extends Scratch {
       { cwd: ROOT, input: value },
     );
     if (status !== 0) throw new Error(stderr);
+  }
+
+  /** As soon as `up` has created the host, as if it was installed with that name. */
+  async rename(name: string): Promise<void> {
+    const login = ["-F", sshConfig(this.stack), shortName(name)];
+    await eventually(`${name} reached`, 1800, () =>
+      run("ssh", [...login, `echo ${name} >/etc/hostname && hostname ${name}`], 20),
+    );
   }
 
   admin(): Promise<OpenStack> {
