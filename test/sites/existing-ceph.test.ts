@@ -4,6 +4,7 @@ import { uuidFor } from "../../components/core/render";
 import { Cluster } from "../storage/support/cluster";
 import { planOf } from "../unit/support/plan";
 import { bootIn, hostOf, readNote, Site, smallSite, tenant, writeNote } from "./support/site";
+import { printed } from "../support/lab";
 
 // A cloud on a Ceph cluster that it didn't deploy, with other names for pools and users. cmp2 has local disks. The tests run in order.
 
@@ -16,6 +17,8 @@ let cluster: Cluster;
 const ceph = (command: string): Promise<string> => cluster.on("ceph", command);
 
 test.before(async () => {
+  // The cluster runs from an image of that lab.
+  await printed("bake -s dev");
   cluster = await Cluster.open(["10.93.0.41"]);
   await cluster.install("ceph", { "/dev/openstack-ha-ceph": "disk" });
   const hosts = [{ name: "ceph", id: 41, roles: ["controller", "compute", "storage"] }];
