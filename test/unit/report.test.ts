@@ -427,6 +427,8 @@ test.serial(
         [...new Set(read)]
           // Panels of other services, which packages bring.
           .filter((path) => !path.includes("/local/enabled/"))
+          // What an OpenID provider publishes is in no plan.
+          .filter((path) => !path.endsWith("-discovered.conf"))
           .filter((path) => !impacts.some((each) => isFor(each, path))),
         [],
         `${name}: a change of these restarts it, and the catalogue does not say so`,

@@ -87,7 +87,7 @@ def refuse_other_disks(manager) -> None:
             disks = json.load(file)
         if (instance.image_ref or instance.ephemeral_gb) and disks.get(instance.host) != disks.get(manager.host):
             # Nova tries its next choice, or leaves the server as it is.
-            raise exception.MigrationPreCheckError(reason="the new host keeps disks in another way")
+            raise exception.InstanceFaultRollback(exception.MigrationPreCheckError(reason="the new host keeps disks in another way"))
         return prepare(context, image, instance, *more, **arguments)
 
     manager._prep_resize = prepare_if_alike
