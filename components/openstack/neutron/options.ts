@@ -112,7 +112,7 @@ export const options = {
       .array(physicalNetwork)
       .max(9)
       .describe(
-        "Ports of the hosts that carry provider networks. Default: only that of networks.external.",
+        "Ports of the hosts that carry provider networks. That of networks.external needs no entry.",
       )
       .default([]),
     providerNetworks: z
