@@ -76,7 +76,10 @@ const subnet = z.strictObject({
     })
     .describe("Addresses that Neutron gives out. Default: all but the gateway.")
     .optional(),
-  nameservers: z.array(anyAddress).describe("Default: neutron.nameservers.").default([]),
+  nameservers: z
+    .array(anyAddress)
+    .describe("Without any, those of neutron.nameservers.")
+    .default([]),
   ipv6Mode: z
     .enum(["slaac", "dhcpv6-stateless", "dhcpv6-stateful"])
     .describe("How servers get their IPv6 addresses, as your router advertises it. Default slaac.")

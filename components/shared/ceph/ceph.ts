@@ -12,6 +12,7 @@ import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
 import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
+import { operatorOptions } from "../../core/options";
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
@@ -187,7 +188,13 @@ function diskFiles({ disks, osds = [] }: Host): ServiceFiles {
   return { "/etc/udev/rules.d/90-openstack-ha-ceph.rules": { content: lines(...rules) } };
 }
 
-function cephFiles(cloud: Cloud, { name }: Host): ServiceFiles {
+/** Ceph would take the system's host name, which may have capitals. A location in `config` stays. */
+function crushLocation(cloud: Cloud, host: Host): string[] {
+  const isSet = /crush.location/.test(JSON.stringify(operatorOptions(cloud, host, "ceph.conf")));
+  return isSet ? [] : [`Environment=CEPH_ARGS=--crush-location=root=default,host=${host.name}`];
+}
+
+function cephFiles(cloud: Cloud, host: Host): ServiceFiles {
   const all = { mds: "allow *", mgr: "allow *", mon: "allow *", osd: "allow *" };
   const administrator = { "client.admin": entity("ceph-admin", all) };
   return {
@@ -202,8 +209,7 @@ function cephFiles(cloud: Cloud, { name }: Host): ServiceFiles {
         "StartLimitIntervalSec=0",
         "",
         "[Service]",
-        // Ceph would take the system's host name, which may have capitals.
-        `Environment=CEPH_ARGS=--crush-location=root=default,host=${name}`,
+        ...crushLocation(cloud, host),
         "Restart=always",
         // An OSD that keeps failing has to stay down until Ceph marks it out: 10 minutes, or up to 20 if it was slow before.
         "RestartSteps=4",
