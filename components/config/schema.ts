@@ -510,7 +510,7 @@ const firewall = z
     operators: z
       .array(addressRange)
       .describe(
-        "Who reaches SSH and the internal APIs, besides the hosts. Include the machine that runs Pulumi. Default: all but the cloud's servers (VMs).",
+        "Who reaches SSH and the internal APIs, besides the hosts. Include the machine that runs Pulumi. Without any, all but the cloud's servers (VMs).",
       )
       .default([]),
     trusted: z

@@ -29,6 +29,8 @@ test("each service has a check, which changes nothing and never waits", (t) => {
     for (const entry of servicesIn(cloud)) {
       for (const host of hostsRunning(cloud, entry)) {
         const verify = scriptFile([entry.check(cloud, host).verify!].flat().at(-1)!);
+        // `status` also runs on hosts of an older version, whose library lacks it.
+        t.notRegex(verify, /TIME_FACTOR(?!:-)/, entry.name);
         t.regex(verify, /^verify\(\) \{/m, entry.name);
         t.notRegex(verify, /^\s*(?:change|changed|wait_for|sleep|fail)\b/m, entry.name);
       }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # ovn-chassis, verify: the switch and OVN's controller run, it is connected, and the planned ports are up.
 
-has_port() { [[ $(ovs-vsctl --timeout $((10 * TIME_FACTOR)) port-to-br "$2" 2>/dev/null) == "$1" ]]; }
+has_port() { [[ $(ovs-vsctl --timeout $((10 * ${TIME_FACTOR:-1})) port-to-br "$2" 2>/dev/null) == "$1" ]]; }
 
 verify() {
   local state address each network bridge nic
