@@ -44,6 +44,6 @@ export class Draft {
           );
       },
     });
-    return this.document.toString({ flowCollectionPadding: false, lineWidth: 0, nullStr: "" });
+    return this.document.toString({ flowCollectionPadding: false, lineWidth: 0 });
   }
 }
