@@ -171,6 +171,7 @@ export class OpenStack {
         "X-Auth-Token": this.header,
         // Volumes that are attached by their own id, hosts of servers. Cinder takes no other service's version.
         ...(type === "compute" ? { "OpenStack-API-Version": "compute 2.89" } : {}),
+        ...(type === "placement" ? { "OpenStack-API-Version": "placement 1.39" } : {}),
       },
       ...(body ? { body: JSON.stringify(body) } : {}),
     });

@@ -62,7 +62,12 @@ set_properties() {
     "$(compare '{set_metadata: {metadata: (($found[$name].metadata // {} | map_values(null)) + $planned[$name].metadata)}}' "$1")"
 }
 
-provider_of() { ask GET "$placement/resource_providers?name=$1" | jq -r '.resource_providers[].uuid'; }
+# providers [QUERY]: "HOST UUID" of each compute host. Placement has the system's host name, which may have a domain and capitals.
+providers() {
+  ask GET "$placement/resource_providers${1:+?$1}" |
+    jq -r '.resource_providers[] | select(.parent_provider_uuid | not) | "\(.name | ascii_downcase | split(".")[0]) \(.uuid)"'
+}
+provider_of() { providers | awk -v host="$1" '$1 == host { print $2 }'; }
 
 # join AGGREGATE HOST STATE: Nova may never have seen a host that is absent or drained.
 join() {
@@ -84,7 +89,7 @@ set_trait() {
   shift
   exists=$(ask GET "$placement/traits?name=in:$trait" | jq '.traits | length')
   if ((exists)); then
-    have=$(ask GET "$placement/resource_providers?required=$trait" | jq -r '.resource_providers[].name')
+    have=$(providers "required=$trait" | cut -d ' ' -f 1)
   else
     change "trait $trait" ask PUT "$placement/traits/$trait"
   fi
