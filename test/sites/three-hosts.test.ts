@@ -19,7 +19,9 @@ const site = new Site("threetest", {
     name,
     id: 11 + i,
     roles: ["controller", "compute", "network", "storage"],
+    groups: name === "two" ? ["fast"] : [],
   })),
+  computeGroups: [{ name: "fast" }],
   // A host that is back before the others have missed it starts its servers itself.
   lab: { postSeconds: 60 },
   neutron: { distributedFloatingIps: true, ipv6Pool: "fd92:100::/48" },
@@ -50,6 +52,17 @@ test.serial("they become a healthy cloud, and keep their names", async (t) => {
   const [status] = await Promise.all([site.up(), site.rename("two.example.org")]);
   t.is(status, 0);
   t.is(await site.on("two", "hostname"), "two.example.org");
+  const providers = await (
+    await site.admin()
+  ).get<Json[]>(
+    "placement",
+    "/resource_providers?required=CUSTOM_GROUP_FAST",
+    "resource_providers",
+  );
+  t.deepEqual(
+    providers.map(({ name }) => name),
+    ["two.example.org"],
+  );
 });
 
 test.serial(
@@ -298,6 +311,10 @@ test.serial(
   },
 );
 
-test.serial("nothing has drifted", async (t) => {
+test.serial("nothing has drifted, and the operator's bridges and ports don't count", async (t) => {
+  await site.on(
+    "two",
+    "ovs-vsctl --may-exist add-br brp-mine -- set Bridge brp-mine datapath_type=netdev -- --may-exist add-port brp-trunk mine -- set Interface mine type=internal",
+  );
   t.is(await site.cloud("drift"), 0);
 });

@@ -43,21 +43,33 @@ if [[ -n $address ]]; then
 fi
 datapath=system
 [[ -z $address ]] || datapath=netdev
-# provider_up BRIDGE PORT: a second physical port would make a loop.
+# is_marked PORT: whether this step added it. Other ports, and bridges without such a port, are the operator's.
+is_marked() { [[ -n $(ovs-vsctl --timeout 10 --if-exists get Port "$1" external_ids:openstack-ha) ]]; }
+ports_of() { ovs-vsctl --timeout 10 list-ports "$1" | sed '/^patch-/d'; }
+# provider_up BRIDGE PORT
 provider_up() {
   local other
-  if ovs-vsctl --timeout 10 br-exists "$1"; then
-    for other in $(ovs-vsctl --timeout 10 list-ports "$1"); do
-      [[ $other == @("$2"|patch-*) ]] || ovs-vsctl --timeout 20 del-port "$other"
+  if ! has_port "$1" "$2" && ovs-vsctl --timeout 10 br-exists "$1"; then
+    for other in $(ports_of "$1"); do
+      is_marked "$other" || [[ $(ovs-vsctl --timeout 10 --if-exists get Interface "$other" type) == internal ]] ||
+        fail "the bridge $1 has the port $other, and $2 beside it could make a loop. Fix: ovs-vsctl del-port $other"
     done
+    for other in $(ports_of "$1"); do ! is_marked "$other" || ovs-vsctl --timeout 20 del-port "$other"; done
   fi
   # In userspace, the kernel gets the port's packets too.
   [[ $datapath == system ]] || sysctl --quiet --ignore "net/ipv6/conf/$2/disable_ipv6=1"
   bridge_up "$1" "$2" "$datapath"
-  ovs-vsctl --timeout 20 set Interface "$2" ofport_request=1
+  ovs-vsctl --timeout 20 set Interface "$2" ofport_request=1 -- set Port "$2" external_ids:openstack-ha=provider
+}
+# provider_down BRIDGE PORT
+provider_down() {
+  if [[ $(ports_of "$1") == "$2" ]]; then ovs-vsctl --timeout 20 del-br "$1"; else ovs-vsctl --timeout 20 del-port "$2"; fi
 }
 for each in $(ovs-vsctl --timeout 10 list-br 2>/dev/null); do
-  [[ $each != @(br-ex|brp-*) || $(param providers) == *":$each:"* ]] || change "removed bridge $each" ovs-vsctl --timeout 20 del-br "$each"
+  [[ $each == @(br-ex|brp-*) && $(param providers) != *":$each:"* ]] || continue
+  for port in $(ports_of "$each"); do
+    ! is_marked "$port" || change "removed $port from $each" provider_down "$each" "$port"
+  done
 done
 for each in $(param providers); do
   IFS=: read -r network provider interface <<<"$each"
@@ -65,7 +77,7 @@ for each in $(param providers); do
   port=$(switch_port "$network" "$interface")
   has_port "$provider" "$port" || [[ $(ip -4 -oneline address show dev "$port" 2>/dev/null) != *" $(param management)/"* ]] ||
     fail "$port has the management address of $STEP_HOST, which Open vSwitch would cut off. Fix: see \"Share a bond\" in docs/networks.md"
-  if ! has_port "$provider" "$port" || [[ $(ovs-vsctl --timeout 10 get Interface "$port" ofport_request) != 1 ]]; then
+  if ! has_port "$provider" "$port" || ! is_marked "$port" || [[ $(ovs-vsctl --timeout 10 get Interface "$port" ofport_request) != 1 ]]; then
     change "bridge $provider with $port" provider_up "$provider" "$port"
   fi
 done
