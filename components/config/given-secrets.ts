@@ -1,9 +1,10 @@
 import type { Cloud } from "./cloud";
+import { hyphenated } from "./primitives";
 
 /** Secrets that other systems know already. */
 
 export function backendSecret(backend: string, option: string): string {
-  return `volume-${backend}-${option.toLowerCase().replaceAll("_", "-")}`;
+  return `volume-${backend}-${hyphenated(option)}`;
 }
 
 export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];

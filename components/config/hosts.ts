@@ -31,3 +31,8 @@ export function presentHosts<H extends Pick<HostConfig, "state">>(hosts: readonl
 export function shortName(name: string): string {
   return name.trim().toLowerCase().replace(/\..*/, "");
 }
+
+/** The devices that Ceph writes to: the disks of OSDs, then those of their databases. */
+export function cephDevices({ disks, osds = [] }: Pick<HostConfig, "disks" | "osds">): string[] {
+  return [...disks, ...osds.flatMap(({ database }) => database ?? [])];
+}

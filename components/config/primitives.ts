@@ -64,12 +64,14 @@ export const haproxyDuration = text(
     value.replace(/^(\d+)\s*(ms|s|m|h)(?:ec|econds?|in|inutes?|ours?)?$/i, "$1$2").toLowerCase(),
 ).meta({ examples: ["3s"] });
 
+export const hyphenated = (name: string): string => name.toLowerCase().replaceAll("_", "-");
+
 /** A trait of Placement is named after it, and those have only capitals, digits and underscores. */
 export const groupName = text(
   /^(?!zone-)[a-z0-9]+(?:-[a-z0-9]+)*$/,
   "is not a valid group name",
   "use letters, digits and inner hyphens, and don't begin with zone-",
-  (name) => name.toLowerCase().replaceAll("_", "-"),
+  hyphenated,
 ).max(63);
 
 /** As Nova takes them for aggregates and flavors. */
@@ -98,7 +100,7 @@ export const plainName = (longest: number): z.ZodString =>
     /^[a-z][a-z0-9]*(?:-[a-z0-9]+)*$/,
     "is not a valid name",
     "use letters, digits and inner hyphens, and begin with a letter",
-    (name) => name.toLowerCase().replaceAll("_", "-"),
+    hyphenated,
   ).max(longest);
 
 /** An address of IPv4 or IPv6. */

@@ -3,6 +3,7 @@ import { shortName } from "./hosts";
 import { acceptedSchema, isSecretOption, type JsonSchema, schemaAt } from "./schema";
 import { isMap, Literal, type Options, type Path } from "./tree";
 import { amountFor } from "./units";
+import { hyphenated } from "./primitives";
 
 /**
  * Gives each value the type of its option: `"110"`, `8G`, `yes`, `Controller`, one item for a list. It follows the schema, so a new
@@ -65,7 +66,7 @@ function respellMap(path: Path, map: Options, notes: Notes): Options {
 /** A host in the name of a secret or file has its short name. */
 export function respellKey(parent: Path, key: string): string {
   const block = formatPath(parent);
-  if (/\.provider(?:Ports|Bridges)$/.test(block)) return key.toLowerCase().replaceAll("_", "-");
+  if (/\.provider(?:Ports|Bridges)$/.test(block)) return hyphenated(key);
   if (block === "config") return key.replace(/^[^/]+(?=\/)/, shortName);
   const isSecret = block === "secrets" || block === "secretVersions";
   return isSecret ? key.replace(/(?<=^(?:bmc|ssh-host)-).+/, shortName) : key;

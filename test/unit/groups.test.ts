@@ -111,8 +111,8 @@ test("the precheck reads sysfs, and names what a group lacks", (t) => {
   fs.mkdirSync(path.join(sysfs, "class"));
   fs.symlinkSync("../bus/pci/devices/0000:5e:00.0/net", path.join(sysfs, "class/net"));
 
-  const found = (group: object): string[] => {
-    const cloud = cloudWith(group);
+  const found = (group: object, changes?: Options): string[] => {
+    const cloud = cloudWith(group, changes);
     const host = cloud.hosts[3]!;
     const script = `set -u; section() { echo "@@ $1"; }; systemctl() { :; }
       timeout() { echo "<model usable='yes' vendor='Intel'>Nehalem</model>"; echo "<model usable='no'>EPYC</model>"; }
@@ -148,4 +148,6 @@ test("the precheck reads sysfs, and names what a group lacks", (t) => {
     /^expected 59 huge pages of 1024 MiB, got \d+ of/,
   );
   t.regex(found({ hugePages: { count: 64 } }).join(), /too little memory/);
+  const storage = { "hosts[3].roles": ["compute", "storage"], "ceph.osdMemoryMiB": 8192 };
+  t.regex(found({ hugePages: { count: 59 } }, storage).join(), /too little memory/);
 });

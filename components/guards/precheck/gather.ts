@@ -2,7 +2,6 @@ import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { servicesOf } from "../../services";
 import { asRoot } from "../../core/document";
 import { scriptFile } from "../../core/step";
 import { portsNeeded } from "../../config/layout";
@@ -26,7 +25,8 @@ import { hardwareScript } from "./hardware";
 import { watchdogScript } from "./watchdog";
 import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { redfishUrl } from "../../core/url";
-import { needsWatchdog } from "../../config/fencing";
+import { packagesNeeded } from "./packages";
+import { cephDevices } from "../../config/hosts";
 
 /** Asks all hosts and BMCs at once, and changes nothing on them. */
 
@@ -109,11 +109,7 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
   const bmcs = host.roles.includes("controller")
     ? cloud.hosts.flatMap(({ bmc }) => bmc?.address ?? [])
     : [];
-  const packages = servicesOf(cloud, host).flatMap((entry) => [
-    ...entry.packages,
-    ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
-  ]);
-  if (needsWatchdog(cloud, host)) packages.push("sbd");
+
   return [
     array("PEERS", peers),
     array("VIPS", vips),
@@ -121,8 +117,8 @@ export function wanted(cloud: Cloud, host: HostConfig): string {
       "NAMES",
       bmcs.filter((address) => !isIPv4(address)),
     ),
-    array("DISKS", [...host.disks, ...(host.osds ?? []).flatMap(({ database }) => database ?? [])]),
-    array("PACKAGES", [...new Set(packages)].sort()),
+    array("DISKS", cephDevices(host)),
+    array("PACKAGES", packagesNeeded(cloud, host)),
     "",
   ].join("\n");
 }

@@ -4,6 +4,8 @@ import { readScript } from "../../core/document";
 import { lines } from "../../core/render";
 import { leastMemoryMiB } from "../../hosts/memory";
 import type { Hardware, HostFacts } from "./facts";
+import { reserved } from "../../openstack/nova-compute/reserve";
+import { servicesIn } from "../../services";
 
 /** The precheck of what a host's compute groups need: processors, huge pages, PCI devices. */
 
@@ -30,8 +32,8 @@ export function judgeHardware(
   for (const group of groupsOf(cloud, host)) {
     const path = `computeGroups[${cloud.computeGroups.indexOf(group)}]`;
     judgeCpus(group, hardware, (option) => at("processor", `${path}.${option}`));
-    const spareMiB =
-      memoryMiB - Math.max(leastMemoryMiB(cloud, host), cloud.nova.reservedHostMemoryMiB);
+    const keptMiB = reserved(cloud, host, servicesIn(cloud)).memoryMiB;
+    const spareMiB = memoryMiB - Math.max(leastMemoryMiB(cloud, host), keptMiB);
     judgePages(group, hardware, spareMiB, at("memory", `${path}.hugePages`));
     for (const [i, device] of group.pciDevices.entries())
       judgeDevice(device, hardware, at("pci", `${path}.pciDevices[${i}]`));

@@ -17,9 +17,10 @@ import {
 import { judgeHardware } from "./hardware";
 import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
-import { needsWatchdog } from "../../config/fencing";
 import { judgeOperators, judgeProviders } from "./providers";
 import { reserved } from "../../openstack/nova-compute/reserve";
+import { packagesNeeded } from "./packages";
+import { cephDevices } from "../../config/hosts";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -269,7 +270,7 @@ function judgeStorage(cloud: Cloud, { host, facts, deployed, at }: Known): void 
   }
   const seen = new Map<string, string>();
   const { disks, osds = [] } = host;
-  [...disks, ...osds.flatMap(({ database }) => database ?? [])].forEach((path, i) => {
+  cephDevices(host).forEach((path, i) => {
     const osd = osds.findIndex(({ database, disk }) => path === disk || path === database);
     const add = at("disk", osd < 0 ? `.disks[${i}]` : `.osds[${osd}]`);
     const disk = facts.disks.find((each) => each.path === path);
@@ -484,14 +485,7 @@ function judgeSource(cloud: Cloud, { host, facts, at }: Known): void {
       "correct /etc/apt/sources.list.d, or apt's proxy",
     );
   }
-  const missing = servicesOf(cloud, host)
-    .flatMap((entry) => [
-      ...entry.packages,
-      ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
-    ])
-    .concat(needsWatchdog(cloud, host) ? "sbd" : [])
-    .filter((name) => !facts.packages.includes(name));
-  const names = [...new Set(missing)].sort();
+  const names = packagesNeeded(cloud, host).filter((name) => !facts.packages.includes(name));
   if (names.length > 0) {
     const shown = names.slice(0, 3).join(", ");
     at("packages", ".name")(

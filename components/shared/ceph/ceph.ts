@@ -13,6 +13,7 @@ import { monitors, storingHosts } from "../ceph-client/ceph-client";
 import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
 import { operatorOptions } from "../../core/options";
+import { cephDevices } from "../../config/hosts";
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
@@ -179,7 +180,7 @@ function scriptFiles(): ServiceFiles {
 /** udev rules that give the disks to the user ceph at each boot. */
 function diskFiles({ disks, osds = [] }: Host): ServiceFiles {
   if (disks.length === 0) return {};
-  const rules = [...disks, ...osds.flatMap(({ database }) => database ?? [])].map((device) => {
+  const rules = cephDevices({ disks, osds }).map((device) => {
     const name = device.replace(/^\/dev\//, "");
     const match = name.includes("/") ? `SYMLINK=="${name}"` : `KERNEL=="${name}"`;
     return `SUBSYSTEM=="block", ${disks.includes(device) ? 'ENV{DEVTYPE}=="disk", ' : ""}${match}, OWNER="ceph", GROUP="ceph", MODE="0660"`;

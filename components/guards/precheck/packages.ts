@@ -1,0 +1,13 @@
+import type { Cloud, HostConfig } from "../../config";
+import { servicesOf } from "../../services";
+import { needsWatchdog } from "../../config/fencing";
+
+/** What a host's package sources must offer, sorted. */
+export function packagesNeeded(cloud: Cloud, host: HostConfig): string[] {
+  const packages = servicesOf(cloud, host).flatMap((entry) => [
+    ...entry.packages,
+    ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
+  ]);
+  if (needsWatchdog(cloud, host)) packages.push("sbd");
+  return [...new Set(packages)].sort();
+}
