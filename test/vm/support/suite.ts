@@ -6,7 +6,7 @@ import { parseDocument } from "yaml";
 import { stackCloud } from "../../../cli/project/stack";
 import { stackOutputs } from "../../../cli/project/state";
 import { OpenStack } from "../../../components/access/openstack";
-import { onHost } from "../../../components/access/ssh";
+import { onHost, sshConfig } from "../../../components/access/ssh";
 import { ROOT } from "../../../components/core/paths";
 import { collect } from "../../../components/core/process";
 import { keystoneUrl } from "../../../components/openstack/oslo";
@@ -20,6 +20,21 @@ if (SUITE_FOLDER === undefined)
 export const inFolder = (name: string): string => path.join(SUITE_FOLDER, name);
 
 const PREINSTALLED = inFolder("preinstalled.qcow2");
+
+// A saved machine's clock stands still, and apt refuses package lists from the future.
+test.before(async (t) => {
+  if (!fs.existsSync(sshConfig(STACK))) return;
+  await Promise.all(
+    stackCloud(STACK).hosts.map(({ name }) =>
+      ssh(name, "true").then(
+        () => ssh(name, `date --set @${Date.now() / 1000}`),
+        (error: unknown) => {
+          t.log(`the clock of ${name} is not set: ${String(error)}`);
+        },
+      ),
+    ),
+  );
+});
 
 /** The result of work that is done once, however often the suite starts. */
 export async function once<T>(name: string, work: () => Promise<T>): Promise<T> {
