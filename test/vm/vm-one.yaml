@@ -11,6 +11,7 @@ config:
   openstack-ha:highAvailability: false
   # Each process takes minutes to start.
   openstack-ha:nova: { minApiProcesses: 1 }
+  openstack-ha:workers: { apiProcesses: 1 }
   openstack-ha:hosts:
     - { name: one, roles: [controller, compute, network, storage], id: 11 }
   openstack-ha:libvirt:

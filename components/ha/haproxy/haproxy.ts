@@ -1,4 +1,5 @@
 import * as path from "node:path";
+import { hasOneController } from "../../config/availability";
 import { timeoutsOf } from "../../config/timeouts";
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, scriptFile } from "../../core/document";
@@ -164,9 +165,11 @@ function listen(
 ): string {
   // Every 500 ms the checks took most of a core at rest.
   const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
+  // Slow hosts check less often, unless that would delay a failover.
+  const slow = inter * cloud.timeFactor;
   const pace = frontend.costlyCheck
-    ? `inter ${5 * inter * cloud.timeFactor}ms downinter ${inter * cloud.timeFactor}ms`
-    : `inter ${inter}ms`;
+    ? `inter ${5 * slow}ms downinter ${slow}ms`
+    : `inter ${hasOneController(cloud) ? slow : inter}ms`;
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;
   return section(`${frontend.behind ? "backend" : "listen"} ${frontend.name}`, [
