@@ -324,7 +324,7 @@ test("Pacemaker's tools accept the switch to SBD and back, and a container never
   };
   t.regex(loaded(virtual, false), /"fence-reaction" value="panic"/);
   const switched = loaded(withSbd, false);
-  t.regex(switched, /"stonith-watchdog-timeout" value="44s"/);
+  t.regex(switched, /"stonith-watchdog-timeout" value="59s"/);
   t.notRegex(switched, /fence-ctl/);
   const back = loaded(virtual, true);
   t.regex(back, /<fencing-level/);

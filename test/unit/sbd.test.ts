@@ -131,7 +131,7 @@ test("controllers need no BMC, and the cluster relies on SBD only after all have
       )!.params,
     );
   t.notRegex(params("start"), /stonith-watchdog-timeout/);
-  t.regex(params("bootstrap"), /stonith-watchdog-timeout=30s/);
+  t.regex(params("bootstrap"), /stonith-watchdog-timeout=45s/);
   t.notRegex(params("bootstrap"), /fence-(ctl|silent)/);
   t.true(plan.named("pacemaker-bootstrap-ctl1").dependsOn.includes("pacemaker-start-ctl3"));
 });

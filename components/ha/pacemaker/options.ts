@@ -63,7 +63,7 @@ const fencing = z
       .default("/dev/watchdog"),
     watchdogSeconds: integer(10, 600)
       .describe(
-        "For sbd: seconds until the watchdog resets a controller that hangs or has no quorum. The others wait twice as long. Default 15, or more with a long corosync.token.",
+        "For sbd: seconds until the watchdog resets a controller that hangs or has no quorum. The others wait twice as long, and 15 s more. Default 15, or more with a long corosync.token.",
       )
       .optional(),
   })

@@ -20,9 +20,14 @@ export const SBD_IMPACT: Impact = {
   apiCallsMayFail: true,
 };
 
+/**
+ * SBD feeds the watchdog until Pacemaker has recorded the lost quorum, and for 4 s more. Together that took 10 s on an emulated host.
+ */
+const LAG_SECONDS = 15;
+
 /** After so long, the others take a lost controller for reset. Twice the watchdog's time is Pacemaker's own rule. */
 export function resetSeconds(cloud: Cloud): number {
-  return 2 * watchdogSeconds(cloud);
+  return LAG_SECONDS + 2 * watchdogSeconds(cloud);
 }
 
 export function sbdParams(cloud: Cloud): NonNullable<StepContent["params"]> {
