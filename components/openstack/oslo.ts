@@ -155,6 +155,11 @@ export interface Uwsgi {
   readonly program: string;
   /** Python modules that `program` imports. They are loaded once, and all workers share them. */
   readonly preload?: readonly string[];
+  /**
+   * Python that loads its policy before a worker serves. Otherwise the first request does that, and other threads meanwhile fail on half
+   * of the rules.
+   */
+  readonly loadPolicy?: string;
   readonly processes: number;
   readonly threads: number;
   /** Further options, as Debian's file has them. */
@@ -203,7 +208,9 @@ export function uwsgiIni(app: Uwsgi): string {
       "thunder-lock = true",
       `touch-chain-reload = ${besideUnit(app.unit, "reload")}`,
       `uid = ${app.account}`,
-      `wsgi-file = /usr/bin/${app.program}`,
+      app.loadPolicy
+        ? `eval = exec(open("/usr/bin/${app.program}").read()); ${app.loadPolicy}`
+        : `wsgi-file = /usr/bin/${app.program}`,
       ...(app.preload ?? []).map((module) => `shared-pyimport = ${module}`),
       ...(app.options ?? []),
     ].sort(),

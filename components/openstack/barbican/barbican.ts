@@ -20,7 +20,12 @@ const service = apiService({
       port: 9311,
       purpose: "Key Manager API",
       endpoint: { type: "key-manager", description: "OpenStack Key Manager" },
-      uwsgi: { unit: "barbican-api", program: "barbican-wsgi-api", preload: ["barbican.api.app"] },
+      uwsgi: {
+        unit: "barbican-api",
+        program: "barbican-wsgi-api",
+        preload: ["barbican.api.app"],
+        loadPolicy: "from barbican.common import policy; policy.init()",
+      },
     },
   ],
   options: { namespaces: ["barbican.common.config", "barbican.plugin.crypto.simple"] },

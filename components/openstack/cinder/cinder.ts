@@ -38,7 +38,12 @@ const api = apiService({
       purpose: "Block Storage API",
       // The type that both older and newer clients find.
       endpoint: { type: "volumev3", description: "OpenStack Block Storage", path: "/v3" },
-      uwsgi: { unit: "cinder-api", program: "cinder-wsgi", preload: ["cinder.wsgi.wsgi"] },
+      uwsgi: {
+        unit: "cinder-api",
+        program: "cinder-wsgi",
+        preload: ["cinder.wsgi.wsgi"],
+        loadPolicy: "import cinder.policy; cinder.policy.init()",
+      },
     },
   ],
   daemons: ["cinder-scheduler", "cinder-volume"],

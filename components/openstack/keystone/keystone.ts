@@ -139,6 +139,8 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFile
         account: "keystone",
         program: "keystone-wsgi-public",
         preload: ["keystone.server.wsgi"],
+        loadPolicy:
+          "from keystone.common.rbac_enforcer import RBACEnforcer; RBACEnforcer()._enforcer.load_rules()",
         processes: cloud.keystone.processes,
         threads: cloud.keystone.threads,
       }),
