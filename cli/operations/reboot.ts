@@ -2,6 +2,7 @@ import { randomInt } from "node:crypto";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../components/config";
 import { onHost } from "../../components/access/ssh";
 import { eventually, Final, type Json, OpenStack } from "../../components/access/openstack";
+import { stretched } from "../../components/core/time";
 import { cloudHealth, type Health, healthWithin, problems } from "../../components/guards/health";
 import { hostsAlike } from "../../components/openstack/nova-compute/disks";
 import { GUEST_SECONDS } from "../../components/openstack/nova-compute/nova-compute";
@@ -46,7 +47,7 @@ export async function reboot(cloud: Cloud, hosts: readonly HostConfig[], say: Sa
     needHealth(
       cloud,
       `after ${host.name} rebooted`,
-      await unlessInterrupted(healthWithin(cloud, BOOT_SECONDS)),
+      await unlessInterrupted(healthWithin(cloud, stretched(BOOT_SECONDS))),
     );
     say(`${host.name} is back, and the cloud healthy`);
   }
