@@ -169,7 +169,9 @@ function listen(
   const slow = inter * cloud.timeFactor;
   const pace = frontend.costlyCheck
     ? `inter ${5 * slow}ms downinter ${slow}ms`
-    : `inter ${hasOneController(cloud) ? slow : inter}ms`;
+    : hasOneController(cloud) && slow > inter
+      ? `inter ${slow}ms downinter ${inter}ms`
+      : `inter ${inter}ms`;
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;
   return section(`${frontend.behind ? "backend" : "listen"} ${frontend.name}`, [
