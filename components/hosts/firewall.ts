@@ -7,8 +7,6 @@ import { runsOn } from "../core/runs-on";
 import { hostPeers, tunnelPeers } from "./peers";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";
-/** Tables of services. They load with the firewall, because a restart of nftables.service removes all. */
-export const MORE_RULES = "/etc/openstack-ha/firewall.d";
 
 /**
  * Linux accepts a packet for any of its addresses on every interface. A project member could therefore reach the management
@@ -29,7 +27,6 @@ export function firewallFiles(target: Target): ServiceFiles {
         ...outsideNetworks(target).flatMap((network) => outsideChains(target, network)),
         ...peersChain(target),
         "}",
-        `include "${MORE_RULES}/*.nft"`,
       ),
       validate: ["nft", "--check", "--file", "{}"],
     },
@@ -54,11 +51,8 @@ function chain(name: string, hook: string, rules: readonly string[]): string[] {
   return [`    chain ${name} {`, ...all.map((rule) => `        ${rule}`), "    }"];
 }
 
-function toPublicApis({ cloud, services }: Target): string[] {
-  const direct = services.flatMap(({ ports }) => ports).filter((port) => port.public);
-  return [`tcp dport ${set(publicPorts(cloud, services))}`, ...to(direct)].map(
-    (ports) => `ip daddr ${cloud.vips.public} ${ports} accept`,
-  );
+function toPublicApis({ cloud, services }: Target): string {
+  return `ip daddr ${cloud.vips.public} tcp dport ${set(publicPorts(cloud, services))} accept`;
 }
 
 /** New connections from such a network end at the public VIP's ports, and none goes on to another network. */
@@ -70,7 +64,7 @@ function outsideChains(target: Target, network: NetworkName): string[] {
   return [
     ...chain(`from_${network}`, "input", [
       `iifname != "${nics[network]}" accept`,
-      ...toPublicApis(target),
+      toPublicApis(target),
       // This program may log in here, on 22 behind a forwarded port.
       ...(logsInHere ? [`tcp dport ${set([22, ssh.port])} accept`] : []),
       `${NEW} drop`,
@@ -127,7 +121,7 @@ function peersChain(target: Target): string[] {
   ];
   return chain("by_peer", "input", [
     "iif lo accept",
-    ...(apis.length > 0 ? toPublicApis(target) : []),
+    ...(apis.length > 0 ? [toPublicApis(target)] : []),
     ...openTo("tunnel").flatMap((port) => [
       ...from(tunnelPeers(cloud), `${port} accept`),
       `${port} drop`,

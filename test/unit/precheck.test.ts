@@ -97,10 +97,7 @@ function goodHost(host: HostConfig): HostFacts {
       content: [],
     })),
     unresolved: [],
-    packages: servicesOf(cloud, host).flatMap((entry) => [
-      ...entry.packages,
-      ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
-    ]),
+    packages: servicesOf(cloud, host).flatMap((entry) => entry.packages),
     sourceErrors: [],
     listeners: [{ protocol: "tcp", address: "0.0.0.0", port: 22, process: "sshd" }],
     clouds: [],

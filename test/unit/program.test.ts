@@ -226,21 +226,21 @@ test("accounts, their roles and the endpoints are those of the catalogue", (t) =
   for (const [plan, each] of planned()) {
     const cloud = cloudOf(each);
     const registered = servicesIn(cloud).flatMap(({ name, frontends = [] }) =>
-      frontends.flatMap(({ endpoint, name: api }) =>
-        endpoint && name !== "keystone" ? [{ api, name, endpoint }] : [],
+      frontends.flatMap(({ endpoint }) =>
+        endpoint && name !== "keystone" ? [{ name, endpoint }] : [],
       ),
     );
-    for (const { api, name, endpoint } of registered) {
+    for (const { name, endpoint } of registered) {
       const inputs = (resource: string) =>
         inspect(plan.named(resource).inputs).value as Record<string, unknown>;
-      t.is(inputs(`registration-service-${api}`).type, endpoint.type);
+      t.is(inputs(`registration-service-${name}`).type, endpoint.type);
       t.is(inputs(`registration-user-${name}`).name, name);
       // As the host answered, by the mocks.
       t.is(inputs(`registration-role-${name}-admin`).roleId, "a1");
       t.is(inputs(`registration-role-${name}-service`).roleId, "5e");
       t.is(inputs(`registration-role-${name}-admin`).projectId, "registration-project-service-id");
       for (const vip of ["internal", "public"] as const) {
-        const made = inputs(`registration-endpoint-${api}-${vip}`);
+        const made = inputs(`registration-endpoint-${name}-${vip}`);
         t.is(made.interface, vip);
         t.is(made.endpointRegion, cloud.region);
         const base =
@@ -466,12 +466,7 @@ test("a start step carries the digest of its host's configure step", (t) => {
     for (const { document, resource } of starts) {
       const { service, host, configuration } = document.step;
       // Ceph's daemons read what ceph-client writes.
-      const files = {
-        ceph: ["ceph", "ceph-client"],
-        "ceph-mds": ["ceph-client"],
-        "cinder-backup": [service, "cinder"],
-        "manila-share": [service, "manila"],
-      }[service] ?? [service];
+      const files = [service, ...(service === "ceph" ? ["ceph-client"] : [])];
       const digest = createHash("sha256")
         .update(files.map((name) => steps.get(`${name}-configure-${host}`)!.stdin).join(""))
         .digest("hex");
@@ -594,7 +589,6 @@ const OTHER_VALUES: Readonly<Record<string, unknown>> = {
 const TLS: readonly [string, unknown] = ["tls", five.options.tls];
 /** What has to be set beside an option or a secret's version, before and after. */
 const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
-  "designate.nameserver": ["services", ["designate"]],
   "ceph.replicas": ["ceph.minReplicas", 1],
   "ceph.heartbeatSeconds": ["ceph.heartbeatGraceSeconds", 12],
   "content.flavors": ["computeGroups", [{ name: "fast" }]],

@@ -177,10 +177,6 @@ test("a service's own check asks what HAProxy asks", (t) => {
 });
 
 test("a unit is started again for each file that its configure step writes", (t) => {
-  const shared: Record<string, string> = {
-    "cinder-backup": "/etc/cinder/cinder.conf",
-    "manila-share": "/etc/manila/manila.conf",
-  };
   for (const { name } of clouds) {
     const steps = stepsOf(plans.get(name)!);
     for (const { document } of steps) {
@@ -193,10 +189,7 @@ test("a unit is started again for each file that its configure step writes", (t)
       )!;
       t.deepEqual(
         // Horizon restarts for the panels of other services too.
-        files
-          .filter((file) => !file.includes("/local/enabled/"))
-          .filter((file) => file !== shared[service])
-          .sort(),
+        files.filter((file) => !file.includes("/local/enabled/")).sort(),
         Object.keys(configure.document.files ?? {})
           // Keystone reads its keys as it goes, ssh the keys of other hosts, instance-ha its hosts, and libvirt-guests its files when the
           // host shuts down. RabbitMQ's rejoin script is read each time it runs.
@@ -401,9 +394,7 @@ test("a section of a unit has only what systemd reads there", (t) => {
   for (const { path: file, host, content } of texts(/^\/etc\/systemd\/system\//)) {
     const sections = sectionsOf(content);
     t.deepEqual(
-      [...sections.keys()].filter(
-        (name) => !["Unit", "Service", "Timer", "Install"].includes(name),
-      ),
+      [...sections.keys()].filter((name) => !["Unit", "Service", "Install"].includes(name)),
       [],
       `${host}:${file}`,
     );

@@ -25,7 +25,7 @@ import {
   topologyXml,
 } from "./devices";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
-import { singleConstraints, singleResources } from "./single";
+import { backendConstraints, backendResources } from "../../openstack/cinder-backends/resource";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -153,8 +153,8 @@ function bootstrapContent(target: Target): StepContent {
       // So that the step runs again, and checks a new device.
       checked: checkedHosts(target).map(({ fencing, name }) => `${name} ${fencing!.address}`),
       options: [...optionList(cloud), ...watchdog],
-      resources: resourcesXml(target, peers),
-      constraints: constraintsXml(target),
+      resources: resourcesXml(cloud, peers),
+      constraints: constraintsXml(cloud),
       "fencing-topology": topologyXml(cloud),
       rsc_defaults: defaultsXml(cloud),
     },
@@ -241,8 +241,7 @@ function clusterOptions(cloud: Cloud): Record<string, string> {
 }
 
 /** The <resources> section of Pacemaker's configuration. */
-function resourcesXml(target: Target, hosts: readonly Host[]): string {
-  const { cloud } = target;
+function resourcesXml(cloud: Cloud, hosts: readonly Host[]): string {
   const timeout = limit(cloud, cloud.pacemaker.systemdSeconds);
   return section("resources", [
     ...devicesXml(cloud, hosts),
@@ -263,7 +262,7 @@ ${primitive(
 )}
   </clone>`,
     galera(cloud),
-    ...singleResources(target),
+    ...backendResources(cloud),
   ]);
 }
 
@@ -389,8 +388,7 @@ function publicVipPrefers(what: string, condition: Attributes): string {
 }
 
 /** The <constraints> section: what keeps resources together, apart and in order. */
-function constraintsXml(target: Target): string {
-  const { cloud } = target;
+function constraintsXml(cloud: Cloud): string {
   const vips = ["internal", "public"];
   return section("constraints", [
     // A host must not be trusted to fence itself.
@@ -399,7 +397,7 @@ function constraintsXml(target: Target): string {
         `  <rsc_location id="fence-${host.name}-elsewhere" rsc="fence-${host.name}" node="${host.name}" score="-INFINITY"/>`,
     ),
     galeraMembersOnly(cloud),
-    ...singleConstraints(target),
+    ...backendConstraints(cloud),
     ...vips.map(
       (vip) =>
         `  <rsc_colocation id="vip-${vip}-with-haproxy" rsc="vip-${vip}" with-rsc="haproxy-clone" score="INFINITY"/>`,

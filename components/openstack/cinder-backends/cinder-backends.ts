@@ -4,8 +4,7 @@ import { type Check, withParams } from "../../core/document";
 import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { daemonUnit } from "../oslo";
-
-const UNIT = "cinder-backends";
+import { hasBackends, READY, UNIT } from "./resource";
 
 const CINDER_CONF = "/etc/cinder/cinder.conf";
 const CONF = "/etc/cinder/backends.conf";
@@ -36,8 +35,7 @@ export const cinderBackends: Service = {
   roles: ["controller", "compute"],
   needsCompute: true,
   rare: true,
-  when: ({ volumeBackends }) => volumeBackends.length > 0,
-  single: true,
+  when: hasBackends,
   mode: "active/passive",
   manager: "Pacemaker",
   why: "most drivers of `volumeBackends` must not run twice",
@@ -66,8 +64,8 @@ export const cinderBackends: Service = {
     start: {
       reads: ["cinder.configure"],
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { files: FILES, target: TARGET }),
-        script: ["pacemaker/single.sh", "cinder-backends/start.sh"],
+        ...withParams(check(cloud, host), { attribute: READY, files: FILES, target: TARGET }),
+        script: "cinder-backends/start.sh",
       }),
     },
   },

@@ -1,24 +1,22 @@
-import { lines, uuidFor, type IniSections } from "../../core/render";
+import { lines, secret, uuidFor, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {
   accountSection,
   authtokenSection,
-  callTimeout,
-  coordinationSection,
   databaseSection,
   keyManagerSections,
   rabbitSection,
   serviceUserSection,
   transportUrl,
+  callTimeout,
 } from "../oslo";
-
+import { url } from "../../core/url";
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
 import type { Cloud } from "../../config";
-import { unfinished } from "./unfinished";
 
 export const CINDER_PORT = 8776;
 
@@ -83,7 +81,10 @@ const api = apiService({
       ...callTimeout(cloud),
     },
     ...cephSections(cloud),
-    coordination: coordinationSection(cloud, "cinder"),
+    // Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes.
+    coordination: {
+      backend_url: url("mysql", `cinder:${secret("cinder-db")}@${cloud.vips.internal}`, "/cinder"),
+    },
     database: databaseSection(cloud, "cinder"),
     keystone_authtoken: authtokenSection(cloud, "cinder"),
     nova: { ...accountSection(cloud, "nova"), interface: "internal" },
@@ -101,7 +102,6 @@ const api = apiService({
  */
 export const cinder: Service = {
   ...api,
-  unfinished,
   when: (cloud) => volumeTypes(cloud).length > 0,
   watched: {
     "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },

@@ -19,7 +19,4 @@ export const tempest: Tempest = {
       manage_volume: true,
     },
   },
-  ofCloud: ({ cloud }) => ({
-    "volume-feature-enabled": { backup: cloud.services.includes("cinder-backup") },
-  }),
 };

@@ -11,14 +11,13 @@ import {
   transportUrl,
 } from "../oslo";
 import { tempest } from "./tempest";
-import { unfinished } from "./unfinished";
 
 const PORT = 8004;
 
 const service = apiService({
   name: "heat",
   why: "stateless: stacks are in the database, and the engines share their queues",
-  whenItDies: "the other controllers take over. A stack that it was working on fails",
+  whenItDies: "the other controllers take over. A stack can stay IN_PROGRESS",
   health: "/healthcheck",
   // Not heat-api-cfn: Debian's Keystone refuses the signatures of its URLs since OSSA-2025-002.
   memoryMiB: 400,
@@ -46,7 +45,8 @@ const service = apiService({
   environment: apisOnly,
   restarts: {
     what: "Heat's engine",
-    notice: "a stack that it is working on fails. `openstack stack update --existing` completes it",
+    notice:
+      "a stack that it is working on stays IN_PROGRESS until `openstack stack update --existing`",
     apiCallsMayFail: true,
   },
   options: { namespaces: ["heat.common.config"], unlisted: ["trustee"] },
@@ -57,20 +57,16 @@ const service = apiService({
       default_software_config_transport: "POLL_SERVER_HEAT",
       // Its own default needs heat-api-cfn.
       default_user_data_format: "RAW",
-      // The API waits while the engine validates a large template.
-      rpc_response_timeout: 600,
       num_engine_workers: cloud.workers.rpc,
       region_name_for_services: cloud.region,
-      // Servers reach only the public address.
-      server_keystone_endpoint_type: "public",
       stack_domain_admin: "heat_domain_admin",
       stack_domain_admin_password: secret("heat-domain-admin"),
       stack_user_domain_name: "heat",
       transport_url: transportUrl(cloud),
     },
     clients: { endpoint_type: "internalURL" },
-    // Heat's own requests stay on the internal VIP, so it need not trust the public certificate.
-    clients_keystone: { auth_uri: keystoneUrl(cloud, "internal") },
+    // What servers are told, which reach only the public address.
+    clients_keystone: { auth_uri: keystoneUrl(cloud, "public") },
     database: databaseSection(cloud, "heat"),
     keystone_authtoken: authtokenSection(cloud, "heat"),
     oslo_concurrency: { lock_path: "/var/lib/heat/tmp" },
@@ -85,7 +81,6 @@ const service = apiService({
 
 export const heat: Service = {
   ...service,
-  unfinished,
   stages: {
     ...service.stages,
     verify: {

@@ -73,8 +73,8 @@ export const horizon: Service = {
   check,
   stages: {
     configure: {
-      content: ({ cloud, host, services }) => ({
-        files: horizonFiles(cloud, host, services),
+      content: ({ cloud, host }) => ({
+        files: horizonFiles(cloud, host),
         // Debian's own sites listen everywhere, or on another path.
         directories: { "/etc/apache2/sites-enabled": { purge: true } },
       }),
@@ -86,7 +86,7 @@ export const horizon: Service = {
       content: ({ cloud, host, services }) => ({
         ...withParams(check(cloud, host), {
           files: [
-            ...Object.keys(horizonFiles(cloud, host, services)),
+            ...Object.keys(horizonFiles(cloud, host)),
             ...services.flatMap(({ panels }) => (panels ? `${PANELS}/${panels.file}` : [])),
           ],
         }),
@@ -96,14 +96,10 @@ export const horizon: Service = {
   },
 };
 
-function horizonFiles(
-  cloud: Cloud,
-  host: Pick<Host, "addresses">,
-  services: readonly Service[],
-): ServiceFiles {
+function horizonFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFiles {
   return {
     "/etc/openstack-dashboard/local_settings.d/_9000_openstack_ha.py": {
-      content: settings(cloud, services),
+      content: settings(cloud),
       mode: "0640",
       group: "www-data",
     },
@@ -113,7 +109,7 @@ function horizonFiles(
 }
 
 /** Django's settings: only what differs from Debian's. */
-function settings(cloud: Cloud, services: readonly Service[]): string {
+function settings(cloud: Cloud): string {
   const timeout = databaseTimeout(cloud);
   const { tls } = cloud;
   return lines(
@@ -126,7 +122,6 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
     `OPENSTACK_KEYSTONE_URL = "${keystoneUrl(cloud, "internal")}"`,
     'OPENSTACK_ENDPOINT_TYPE = "internalURL"',
     ...companyLogin(cloud),
-    ...services.flatMap(({ dashboard = [] }) => dashboard),
     // Sessions outlive the controller that began them.
     'SESSION_ENGINE = "django.contrib.sessions.backends.db"',
     "DATABASES = {",
@@ -142,10 +137,6 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
     `SECRET_KEY = "${secret("horizon")}"`,
     // On the disk: /tmp is memory, and Django stores an upload before it looks who sends it.
     'FILE_UPLOAD_TEMP_DIR = "/var/tmp"',
-    // The browser sends an image to Glance itself.
-    'HORIZON_IMAGES_UPLOAD_MODE = "direct"',
-    // Windows servers post their encrypted password to the metadata service.
-    "OPENSTACK_ENABLE_PASSWORD_RETRIEVE = True",
     `SESSION_TIMEOUT = ${cloud.horizon.sessionMinutes * 60}`,
     'WEBROOT = "/horizon/"',
     'LOGIN_URL = "/horizon/auth/login/"',

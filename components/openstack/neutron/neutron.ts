@@ -1,9 +1,7 @@
 import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
 import type { Service } from "../../core/service";
-import { vipUrl } from "../../core/url";
 import { apiService } from "../api";
-import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
 import {
   accountSection,
   authtokenSection,
@@ -60,14 +58,11 @@ export const neutron: Service = apiService({
   options: {
     namespaces: ["neutron", "neutron.ml2", "neutron.ml2.ovn"],
     unlisted: ["nova", "placement"],
-    named: (cloud) => (hasDesignate(cloud) ? ["designate"] : []),
   },
   conf: (cloud, host) => ({
     DEFAULT: {
       bind_host: host.addresses.management,
       core_plugin: "ml2",
-      dns_domain: `${cloud.neutron.domain}.`,
-      ...(hasDesignate(cloud) && { external_dns_driver: "designate" }),
       // The upper limit of any network's MTU. ml2_conf.ini has that of each.
       global_physnet_mtu: Math.max(
         ...cloud.physicalNetworks.map(({ mtu }) => mtu),
@@ -77,17 +72,10 @@ export const neutron: Service = apiService({
       rpc_workers: 0,
       // A server starts when Nova hears that its port is up. The default pauses for 2 s after each message.
       send_events_interval: 0,
-      service_plugins: "ovn-router,port_forwarding,qos,trunk",
+      service_plugins: "ovn-router",
       transport_url: transportUrl(cloud),
     },
     database: databaseSection(cloud, "neutron"),
-    ...(hasDesignate(cloud) && {
-      designate: {
-        ...accountSection(cloud, "neutron"),
-        allow_reverse_dns_lookup: true,
-        url: vipUrl(cloud, "internal", DESIGNATE_PORT, "/v2"),
-      },
-    }),
     keystone_authtoken: authtokenSection(cloud, "neutron"),
     nova: { ...accountSection(cloud, "nova"), endpoint_type: "internal" },
     oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },
@@ -102,7 +90,7 @@ function ml2Conf(cloud: Cloud): IniSections {
   const physical = cloud.physicalNetworks;
   return {
     ml2: {
-      extension_drivers: "port_security,qos,dns_domain_keywords,tag_ports_during_bulk_creation",
+      extension_drivers: "port_security",
       mechanism_drivers: "ovn",
       overlay_ip_version: 4,
       // Neutron subtracts the tunnel's headers.

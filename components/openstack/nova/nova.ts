@@ -23,7 +23,6 @@ import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { tempest } from "./tempest";
 import { rbdOptions } from "../../shared/ceph-client/cluster";
-import { unfinished } from "./unfinished";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
@@ -109,13 +108,7 @@ const service = apiService({
     const common = commonSections(cloud, host);
     const sections = {
       ...common,
-      DEFAULT: { ...common.DEFAULT, allow_resize_to_same_host: true, metadata_workers: 1 },
-      api: {
-        // Neutron's domain for the names of ports.
-        dhcp_domain: cloud.neutron.domain,
-        // Terraform and Kubernetes take a server that a list lacks for deleted.
-        list_records_by_skipping_down_cells: false,
-      },
+      DEFAULT: { ...common.DEFAULT, metadata_workers: 1 },
       api_database: databaseSection(cloud, "nova", "nova_api"),
       cache: cacheSection(cloud),
       conductor: { workers: cloud.workers.rpc },
@@ -129,8 +122,6 @@ const service = apiService({
       oslo_middleware: { enable_proxy_headers_parsing: true },
       scheduler: {
         discover_hosts_in_cells_interval: 15,
-        // Servers of one anti-affinity group that start together can choose the same host.
-        max_attempts: 10,
         workers: cloud.workers.rpc,
       },
       vnc: {
@@ -146,7 +137,6 @@ const service = apiService({
 /** Nova's API, metadata, conductor, scheduler and console proxy. */
 export const nova: Service = {
   ...service,
-  unfinished,
   stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
 };
 

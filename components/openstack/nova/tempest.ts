@@ -33,7 +33,8 @@ export const tempest: Tempest = {
       },
       "compute-feature-enabled": {
         attach_encrypted_volume: cloud.services.includes("barbican"),
-        resize: true,
+        // Nova refuses to resize a server on its host.
+        resize: computes > 1,
       },
     };
   },

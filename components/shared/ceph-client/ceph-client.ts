@@ -91,15 +91,9 @@ export const startWithCeph = (cloud: Cloud, pool: keyof Cluster["pools"]): strin
 /** The key file of one of the store's users, for the account that reads it. */
 export function keyringFile(cloud: Cloud, of: keyof Cluster["users"], group: string): ServiceFiles {
   if (!cloud.ceph.enabled) return {};
-  return keyOf(clusterOf(cloud).users[of], group, of);
-}
-
-export const keyringPath = (user: string): string => `/etc/ceph/ceph.client.${user}.keyring`;
-
-/** The same for any user, whose key is the secret `ceph-OF`. */
-export function keyOf(user: string, group: string, of = user): ServiceFiles {
+  const user = clusterOf(cloud).users[of];
   return {
-    [keyringPath(user)]: {
+    [`/etc/ceph/ceph.client.${user}.keyring`]: {
       content: { [`client.${user}`]: { key: secret(`ceph-${of}`) } },
       mode: "0640",
       group,
@@ -108,7 +102,7 @@ export function keyOf(user: string, group: string, of = user): ServiceFiles {
 }
 
 /** ceph.conf: the same on every host. What is not here is as Ceph has it. */
-export function cephConf(cloud: Cloud): IniSections {
+function cephConf(cloud: Cloud): IniSections {
   const { ceph, networks } = cloud;
   if (ceph.external)
     return { global: { fsid: ceph.external.fsid, mon_host: ceph.external.monitors.join() } };

@@ -88,15 +88,15 @@ export const ceph: Service = {
   stages: {
     configure: {
       after: ["ceph-client.configure"],
-      content: ({ cloud, host, services }) => ({
-        files: { ...cephFiles(cloud, host, services), ...scriptFiles(), ...diskFiles(host) },
+      content: ({ cloud, host }) => ({
+        files: { ...cephFiles(cloud, host), ...scriptFiles(), ...diskFiles(host) },
       }),
     },
     bootstrap: {
       // A monitor waits for a majority of them.
       afterAll: ["ceph.configure"],
       reads: ["ceph-client.configure"],
-      content: ({ cloud, host, services }) => ({
+      content: ({ cloud, host }) => ({
         params: {
           ...sharedParams(cloud, host),
           failure_domain: cloud.ceph.failureDomain,
@@ -107,16 +107,12 @@ export const ceph: Service = {
           min_size: cloud.ceph.minReplicas,
           monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
           pg_num_min: cloud.ceph.placementGroups,
-          pools: poolClasses(cloud, services).map(([pool]) => pool),
-          // That of all other pools is rbd.
-          applications: services.flatMap(
-            ({ inCeph }) => inCeph?.pools.map((pool) => `${pool} ${inCeph.application}`) ?? [],
-          ),
+          pools: poolClasses(cloud).map(([pool]) => pool),
           size: cloud.ceph.replicas,
-          users: Object.keys(users(cloud, services)),
+          users: Object.keys(capabilities(cloud)),
         },
         // Ceph gets a rotated key under its new version.
-        secrets: Object.keys(users(cloud, services)).map((user) => `ceph-${user}`),
+        secrets: Object.keys(capabilities(cloud)).map((user) => `ceph-${user}`),
         script: "ceph/bootstrap.sh",
         // A monitor whose configuration changed restarts when the others are healthy, as in a start step.
         timeout: TURN_SECONDS,
@@ -139,16 +135,11 @@ export const ceph: Service = {
     // A rule for a device class needs the OSDs of all hosts.
     verify: {
       afterAll: ["ceph.start"],
-      content: ({ cloud, host, services }) => ({
+      content: ({ cloud, host }) => ({
         params: {
-          classes: cloud.ceph.deviceClass
-            ? poolClasses(cloud, services).map((each) => each.join(" "))
-            : [],
+          classes: cloud.ceph.deviceClass ? poolClasses(cloud).map((each) => each.join(" ")) : [],
           failure_domain: cloud.ceph.failureDomain,
           leads: leader(cloud) === host.name,
-          purged: poolClasses(cloud)
-            .map(([pool]) => pool)
-            .filter((pool) => pool !== clusterOf(cloud).pools.vms),
           size: cloud.ceph.replicas,
         },
         script: "ceph/classes.sh",
@@ -162,26 +153,9 @@ function leader({ hosts }: Cloud): string {
   return storingHosts(hosts).find(({ state }) => state !== "absent")!.name;
 }
 
-/** What each of Ceph's users may do. */
-function users(
-  cloud: Cloud,
-  services: readonly Service[],
-): Record<string, Readonly<Record<string, string>>> {
-  const more = services.flatMap(({ inCeph, name }) =>
-    inCeph ? [[name, inCeph.capabilities] as const] : [],
-  );
-  return { ...capabilities(cloud), ...Object.fromEntries(more) };
-}
-
-function poolClasses(
-  cloud: Cloud,
-  services: readonly Service[] = [],
-): [pool: string, deviceClass: string | undefined][] {
+function poolClasses(cloud: Cloud): [pool: string, deviceClass: string | undefined][] {
   const { pools, tiers } = clusterOf(cloud);
-  const usual = [
-    ...Object.values(pools),
-    ...services.flatMap(({ inCeph }) => inCeph?.pools ?? []),
-  ].map((pool) => ({ pool, deviceClass: cloud.ceph.deviceClass }));
+  const usual = Object.values(pools).map((pool) => ({ pool, deviceClass: cloud.ceph.deviceClass }));
   return [...usual, ...tiers].map(({ deviceClass, pool }) => [pool, deviceClass]);
 }
 
@@ -196,7 +170,7 @@ function sharedParams(cloud: Cloud, { disks, osds = [] }: Host): StepContent["pa
 /** Functions of the steps bootstrap and start. */
 function scriptFiles(): ServiceFiles {
   return Object.fromEntries(
-    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh", "ceph/trash.sh"].map((name) => [
+    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh"].map((name) => [
       `/usr/local/lib/openstack-ha/${name}`,
       { content: scriptFile(name) },
     ]),
@@ -221,7 +195,7 @@ function crushLocation(cloud: Cloud, host: Host): string[] {
   return isSet ? [] : [`Environment=CEPH_ARGS=--crush-location=root=default,host=${host.name}`];
 }
 
-function cephFiles(cloud: Cloud, host: Host, services: readonly Service[]): ServiceFiles {
+function cephFiles(cloud: Cloud, host: Host): ServiceFiles {
   const all = { mds: "allow *", mgr: "allow *", mon: "allow *", osd: "allow *" };
   const administrator = { "client.admin": entity("ceph-admin", all) };
   return {
@@ -255,7 +229,7 @@ function cephFiles(cloud: Cloud, host: Host, services: readonly Service[]): Serv
         "mon.": entity("ceph-mon", { mon: "allow *" }),
         ...administrator,
         ...Object.fromEntries(
-          Object.entries(users(cloud, services)).map(([user, caps]) => [
+          Object.entries(capabilities(cloud)).map(([user, caps]) => [
             `client.${user}`,
             entity(`ceph-${user}`, caps),
           ]),

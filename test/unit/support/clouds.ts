@@ -123,8 +123,6 @@ export const five: SnapshotCloud = {
       passwordHashRounds: 10,
     },
     timeouts: { short: false },
-    designate: { nameserver: "ns.north.example" },
-    glance: { stagingGiB: 50 },
     workers: { apiProcesses: 3, apiThreads: 6, rpc: 2 },
     ceph: {
       replicas: 4,
@@ -172,7 +170,6 @@ export const five: SnapshotCloud = {
     ],
     instanceHa: { silentSeconds: 45 },
     neutron: {
-      domain: "servers.north.example",
       datapath: "kernel",
       nameservers: ["10.9.3.5"],
       ovnElectionMs: 5000,
@@ -189,23 +186,6 @@ export const five: SnapshotCloud = {
       "controller/ceph.conf": { global: { debug_ms: 0 } },
     },
     content: {
-      debianImage: true,
-      presets: ["scs"],
-      images: [
-        {
-          name: "Ubuntu 24.04",
-          source: "images/noble.img",
-          checksum: "5e".repeat(32),
-          minDiskGiB: 4,
-          minRamMiB: 512,
-          properties: {
-            image_build_date: "2026-01-01",
-            image_original_user: "ubuntu",
-            os_distro: "ubuntu",
-            os_version: "24.04",
-          },
-        },
-      ],
       enabled: false,
       testImage: false,
       flavors: [
