@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { type Guest, Guests } from "../../components/access/guests";
 import { eventually, type Json, type Thing } from "../../components/access/openstack";
 import { collect } from "../../components/core/process";
+import { named } from "../sites/support/site";
 import {
   admin,
   bootId,
@@ -75,13 +76,9 @@ async function standIn(): Promise<string> {
     const made = await api.post<Port>("network", "/v2.0/ports", "port", {
       port: { network_id, security_groups, "binding:host_id": HOST },
     });
-    const [external] = await api.get<Thing[]>(
-      "network",
-      "/v2.0/networks?name=external",
-      "networks",
-    );
+    const external = await named(api, "networks", "external");
     const address = await api.post<Json>("network", "/v2.0/floatingips", "floatingip", {
-      floatingip: { floating_network_id: external!.id, port_id: made.id },
+      floatingip: { floating_network_id: external, port_id: made.id },
     });
     return { floating: String(address.floating_ip_address), port: made };
   });

@@ -157,21 +157,23 @@ function routes(cloud: Cloud, services: readonly Service[], from: Frontend): str
     );
 }
 
+function checkPace(cloud: Cloud, { costlyCheck }: Frontend): string {
+  // Every 500 ms the checks took most of a core at rest.
+  const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
+  // Slow hosts check less often, unless that would delay a failover.
+  const slow = inter * cloud.timeFactor;
+  if (costlyCheck) return `inter ${5 * slow}ms downinter ${slow}ms`;
+  if (hasOneController(cloud) && slow > inter) return `inter ${slow}ms downinter ${inter}ms`;
+  return `inter ${inter}ms`;
+}
+
 function listen(
   cloud: Cloud,
   service: Service,
   frontend: Frontend,
   toOthers: readonly string[],
 ): string {
-  // Every 500 ms the checks took most of a core at rest.
-  const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
-  // Slow hosts check less often, unless that would delay a failover.
-  const slow = inter * cloud.timeFactor;
-  const pace = frontend.costlyCheck
-    ? `inter ${5 * slow}ms downinter ${slow}ms`
-    : hasOneController(cloud) && slow > inter
-      ? `inter ${slow}ms downinter ${inter}ms`
-      : `inter ${inter}ms`;
+  const pace = checkPace(cloud, frontend);
   const host = frontend.checkHost ? ` hdr Host ${cloud.vips.public}` : "";
   const check = `meth GET uri ${frontend.check} hdr User-Agent ${CHECK_AGENT}${host}`;
   return section(`${frontend.behind ? "backend" : "listen"} ${frontend.name}`, [
