@@ -42,7 +42,7 @@ function withOnlyLayout(cloud: Cloud): Cloud {
     providerNetworks: [],
     ceph: { ...cloud.ceph, enabled: true, external: undefined, tiers: [] },
     computeGroups: [],
-    glance: {},
+    glance: { ...cloud.glance, folder: undefined },
     nova: { ...cloud.nova, disks: "ceph" },
     volumeBackends: [],
   };

@@ -7,6 +7,8 @@ import { runsOn } from "../core/runs-on";
 import { hostPeers, tunnelPeers } from "./peers";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";
+/** Tables of services. They load with the firewall, because a restart of nftables.service removes all. */
+export const MORE_RULES = "/etc/openstack-ha/firewall.d";
 
 /**
  * Linux accepts a packet for any of its addresses on every interface. A project member could therefore reach the management
@@ -27,6 +29,7 @@ export function firewallFiles(target: Target): ServiceFiles {
         ...outsideNetworks(target).flatMap((network) => outsideChains(target, network)),
         ...peersChain(target),
         "}",
+        `include "${MORE_RULES}/*.nft"`,
       ),
       validate: ["nft", "--check", "--file", "{}"],
     },

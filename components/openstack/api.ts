@@ -1,7 +1,7 @@
 import { type Cloud, otherControllers } from "../config";
 import { type Check, type StepContent, withParams } from "../core/document";
 import type { Host } from "../hosts/host";
-import { dropInPath, type IniSections, unitPath } from "../core/render";
+import { dropInPath, type IniSections, merged, unitPath } from "../core/render";
 import {
   type Frontend,
   type Impact,
@@ -90,13 +90,16 @@ export function apiService(args: ApiServiceArgs): Service {
       `--log-file /var/log/${name}/${daemon}.log`,
     ].join(" ");
 
+  // Without its type, an API refuses all application credentials that have access rules.
+  const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
+
   const environment = (cloud: Cloud): string[] =>
     Object.entries(args.environment?.(cloud) ?? {}).map((pair) => `Environment=${pair.join("=")}`);
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
     ...args.files?.(cloud),
     [conf]: {
-      content: args.conf(cloud, host),
+      content: merged([args.conf(cloud, host), accessRules]),
       mode: "0640",
       group: name,
       options: args.options,

@@ -1,5 +1,6 @@
 import { type Cloud, hostsWith } from "../config";
 import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
+import { type ServiceFiles } from "../core/service";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
@@ -119,6 +120,14 @@ export function keyManagerSections(cloud: Cloud): IniSections {
       }
     : {};
 }
+
+/** Rules in place of a service's own, in the folder that oslo.policy reads. */
+export function policyFile(name: string, rules: Readonly<Record<string, string>>): ServiceFiles {
+  const content = lines(...Object.entries(rules).map(([rule, who]) => `"${rule}": "${who}"`));
+  return { [policyPath(name)]: { content } };
+}
+
+export const policyPath = (name: string): string => `/etc/${name}/policy.d/50_openstack_ha.yaml`;
 
 /** Every broker: a client that loses one goes to the next. */
 export function transportUrl(cloud: Cloud): string {

@@ -2,7 +2,7 @@ import { secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { CINDER_PORT } from "../cinder/cinder";
-import { authtokenSection, databaseSection, keystoneUrl } from "../oslo";
+import { authtokenSection, databaseSection, keystoneUrl, policyFile, policyPath } from "../oslo";
 import { vipUrl } from "../../core/url";
 import { tempest } from "./tempest";
 import { volumeTypes } from "../../config/backends";
@@ -28,6 +28,13 @@ const service = apiService({
       },
     },
   ],
+  // Nova needs a volume's key to move its server, and an administrator asks for that. The rest is Barbican's own rule.
+  files: () =>
+    policyFile("barbican", {
+      "secret:decrypt":
+        "role:admin or rule:secret_acl_read or (rule:secret_project_member and (rule:secret_owner or rule:secret_is_not_private))",
+    }),
+  paths: [policyPath("barbican")],
   options: { namespaces: ["barbican.common.config", "barbican.plugin.crypto.simple"] },
   conf: (cloud) => ({
     // Links are relative to the address that the client used.

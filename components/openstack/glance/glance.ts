@@ -1,7 +1,9 @@
 import type { Service, ServiceFiles, StagePlan } from "../../core/service";
+import { hostUrl, vipUrl } from "../../core/url";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
-import { authtokenSection, cacheSection, databaseSection } from "../oslo";
+import { authtokenSection, cacheSection, databaseSection, policyFile, policyPath } from "../oslo";
+import { IMPORT_PATHS, importFiles, STAGING } from "./import";
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { type IniSections, lines } from "../../core/render";
@@ -20,7 +22,7 @@ const api = apiService({
   health: "/healthcheck",
   memoryMiB: 130,
   tempest,
-  packages: ["glance-api", "python3-rbd"],
+  packages: ["e2fsprogs", "glance-api", "python3-rbd", "qemu-utils"],
   needs: ["ceph-client"],
   apis: [
     {
@@ -39,14 +41,26 @@ const api = apiService({
     apiCallsMayFail: true,
   },
   file: "/etc/glance/glance-api.conf",
-  files: (cloud) => ({ ...keyringFile(cloud, "glance", "glance"), ...folderFiles(cloud) }),
+  files: (cloud) => ({
+    ...keyringFile(cloud, "glance", "glance"),
+    ...folderFiles(cloud),
+    ...importFiles(cloud, PORT),
+    // A user could name the data of another project's image.
+    ...policyFile("glance", { add_image_location: "role:service" }),
+  }),
   // Its user can have any name. No other key there can be rotated.
-  paths: ["/etc/ceph/ceph.client.*"],
+  paths: ["/etc/ceph/ceph.client.*", ...IMPORT_PATHS, policyPath("glance")],
   // Metadata definitions that are there stay as they are.
   schema: ["glance-manage db_sync", "glance-manage db_load_metadefs"],
   options: {
     namespaces: ["glance.api"],
-    unlisted: ["glance_store", "os_glance_staging_store", "os_glance_tasks_store", "rbd"],
+    unlisted: [
+      "glance_store",
+      "image_import_opts",
+      "os_glance_staging_store",
+      "os_glance_tasks_store",
+      "rbd",
+    ],
     named: ({ ceph }) => (ceph.enabled ? [] : ["file"]),
   },
   conf: (cloud, { addresses: { management } }) => ({
@@ -54,20 +68,26 @@ const api = apiService({
       bind_host: management,
       bind_port: PORT,
       enabled_backends: `${store(cloud)}:${store(cloud)}`,
-      // By web-download, users could have Glance fetch pages of the management network, and by glance-direct fill the controllers' disks.
-      enabled_import_methods: "[]",
+      enabled_import_methods: "[glance-direct,web-download]",
       // So that Cinder and Nova make copies of an image in Ceph instead of fetching it.
       show_image_direct_url: cloud.ceph.enabled,
       // Of each project, as many as Cinder gives it for volumes. They share the disks.
       user_storage_quota: "1000GB",
+      // The others pass an import to the controller that has its data.
+      worker_self_reference_url: hostUrl(management, PORT),
       workers: cloud.workers.apiProcesses,
     },
     cache: cacheSection(cloud),
+    cors: { allowed_origin: vipUrl(cloud, "public") },
     database: databaseSection(cloud, "glance"),
     glance_store: { default_backend: store(cloud) },
+    // Ceph clones only raw images.
+    ...(cloud.ceph.enabled && {
+      image_import_opts: { image_import_plugins: "[image_conversion]" },
+    }),
     keystone_authtoken: authtokenSection(cloud, "glance"),
     oslo_middleware: { enable_proxy_headers_parsing: true },
-    os_glance_staging_store: { filesystem_store_datadir: "/var/lib/glance/staging" },
+    os_glance_staging_store: { filesystem_store_datadir: STAGING },
     os_glance_tasks_store: { filesystem_store_datadir: "/var/lib/glance/tasks" },
     paste_deploy: { flavor: "keystone" },
     [store(cloud)]: storeSection(cloud),

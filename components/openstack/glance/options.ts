@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { text } from "../../config/primitives";
+import { integer, text } from "../../config/primitives";
 import { account, type ServiceOptions } from "../../config/service-options";
 
 const glance = z
@@ -16,6 +16,9 @@ const glance = z
         examples: ["/srv/images"],
       })
       .optional(),
+    stagingGiB: integer(1, 16000, 20).describe(
+      "GiB of each controller's disk that image imports may use together. An image needs room for its file and its raw copy. Default 20.",
+    ),
   })
   .describe("Images.");
 

@@ -10,5 +10,6 @@ export const tempest: Tempest = {
       // The cloud may have no way to the Internet: tests that need an image from there are skipped.
       http_image: "",
     },
+    "image-feature-enabled": { import_image: true },
   },
 };

@@ -57,16 +57,20 @@ const service = apiService({
       default_software_config_transport: "POLL_SERVER_HEAT",
       // Its own default needs heat-api-cfn.
       default_user_data_format: "RAW",
+      // The API waits while the engine validates a large template.
+      rpc_response_timeout: 600,
       num_engine_workers: cloud.workers.rpc,
       region_name_for_services: cloud.region,
+      // Servers reach only the public address.
+      server_keystone_endpoint_type: "public",
       stack_domain_admin: "heat_domain_admin",
       stack_domain_admin_password: secret("heat-domain-admin"),
       stack_user_domain_name: "heat",
       transport_url: transportUrl(cloud),
     },
     clients: { endpoint_type: "internalURL" },
-    // What servers are told, which reach only the public address.
-    clients_keystone: { auth_uri: keystoneUrl(cloud, "public") },
+    // Heat's own requests stay on the internal VIP, so it need not trust the public certificate.
+    clients_keystone: { auth_uri: keystoneUrl(cloud, "internal") },
     database: databaseSection(cloud, "heat"),
     keystone_authtoken: authtokenSection(cloud, "heat"),
     oslo_concurrency: { lock_path: "/var/lib/heat/tmp" },

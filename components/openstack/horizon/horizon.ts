@@ -137,6 +137,10 @@ function settings(cloud: Cloud): string {
     `SECRET_KEY = "${secret("horizon")}"`,
     // On the disk: /tmp is memory, and Django stores an upload before it looks who sends it.
     'FILE_UPLOAD_TEMP_DIR = "/var/tmp"',
+    // The browser sends an image to Glance itself.
+    'HORIZON_IMAGES_UPLOAD_MODE = "direct"',
+    // Windows servers post their encrypted password to the metadata service.
+    "OPENSTACK_ENABLE_PASSWORD_RETRIEVE = True",
     `SESSION_TIMEOUT = ${cloud.horizon.sessionMinutes * 60}`,
     'WEBROOT = "/horizon/"',
     'LOGIN_URL = "/horizon/auth/login/"',

@@ -63,6 +63,7 @@ export const neutron: Service = apiService({
     DEFAULT: {
       bind_host: host.addresses.management,
       core_plugin: "ml2",
+      dns_domain: `${cloud.neutron.domain}.`,
       // The upper limit of any network's MTU. ml2_conf.ini has that of each.
       global_physnet_mtu: Math.max(
         ...cloud.physicalNetworks.map(({ mtu }) => mtu),
@@ -72,7 +73,7 @@ export const neutron: Service = apiService({
       rpc_workers: 0,
       // A server starts when Nova hears that its port is up. The default pauses for 2 s after each message.
       send_events_interval: 0,
-      service_plugins: "ovn-router",
+      service_plugins: "ovn-router,port_forwarding,qos,trunk",
       transport_url: transportUrl(cloud),
     },
     database: databaseSection(cloud, "neutron"),
@@ -90,7 +91,7 @@ function ml2Conf(cloud: Cloud): IniSections {
   const physical = cloud.physicalNetworks;
   return {
     ml2: {
-      extension_drivers: "port_security",
+      extension_drivers: "port_security,qos,dns_domain_keywords,tag_ports_during_bulk_creation",
       mechanism_drivers: "ovn",
       overlay_ip_version: 4,
       // Neutron subtracts the tunnel's headers.

@@ -1,10 +1,11 @@
 import { z } from "zod";
 import {
   address,
-  integer,
   addressRange,
   anyAddress,
+  dnsName,
   flag,
+  integer,
   interfaceName,
   label,
   plainName,
@@ -26,6 +27,13 @@ const neutron = z
         examples: [["203.0.113.2"]],
       })
       .default([]),
+    domain: dnsName
+      .meta({
+        description:
+          "Domain in which the servers of a network find each other by name. Default novalocal (Nova's own).",
+        examples: ["cloud.example.org"],
+      })
+      .default("novalocal"),
     distributedFloatingIps: flag(false).describe(
       "Whether a floating IP's traffic leaves at the server's own host, instead of at a network host. Default false.",
     ),

@@ -16,6 +16,7 @@ import sys
 # First: it patches Python's threads.
 from nova.cmd import compute
 
+import ceph_snapshots
 from nova import exception, rpc
 
 LOG = logging.getLogger("nova.openstack_ha")
@@ -100,5 +101,6 @@ def get_guarded_server(target, endpoints, serializer=None):
     return get_server(target, [Endpoint(manager), *others], serializer)
 
 
+ceph_snapshots.install()
 rpc.get_server = get_guarded_server
 sys.exit(compute.main())

@@ -27,6 +27,7 @@ import { clusterOf } from "../../shared/ceph-client/cluster";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
+const SNAPSHOTS = "/usr/local/lib/openstack-ha/ceph_snapshots.py";
 /** With this key nova (resize) and libvirt (live migration) log in as nova on the other compute hosts. */
 const MIGRATION_KEY = "/var/lib/nova/.ssh/id_ed25519";
 const KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts";
@@ -102,6 +103,7 @@ export const novaCompute: Service = {
   health: "libvirt answers, and Nova counts the service as up",
   memoryMiB: 650,
   packages: ["nova-compute", "nova-compute-kvm"],
+  extraPackages: ({ cloud }) => (cloud?.services.includes("barbican") ? ["swtpm-tools"] : []),
   units: UNITS,
   disabled: ["iscsid.socket", "open-iscsi.service", "virtlockd-admin.socket", "virtlockd.socket"],
   ports: [
@@ -125,6 +127,7 @@ export const novaCompute: Service = {
         "/etc/systemd/system/nova-compute.service.d/*",
         MIGRATION_KEY,
         PROGRAM,
+        SNAPSHOTS,
       ],
       how: "restarts",
       what: "nova-compute",
@@ -214,6 +217,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
     [PROGRAM]: { content: scriptFile("nova-compute/nova-compute.py"), mode: "0755" },
+    [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
     [dropInPath("nova-compute")]: {
       content: dropIn(
         "nova-compute",
@@ -308,6 +312,8 @@ function novaComputeConf(target: Target): IniSections {
     ...common,
     DEFAULT: {
       ...common.DEFAULT,
+      // Half an hour, instead of three minutes, for the volume from a large image.
+      block_device_allocate_retries: 600,
       compute_driver: "libvirt.LibvirtDriver",
       instances_path: "/var/lib/nova/instances",
       // So that instance-ha sees in time that a host which it doesn't reach is alive. Nova's own is 10.
@@ -317,11 +323,14 @@ function novaComputeConf(target: Target): IniSections {
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
     },
+    // One user's broken image would keep all new servers away from a host.
+    compute: { consecutive_build_service_disable_threshold: 0 },
     libvirt: {
       // In software there is nothing of the host's to show to a guest.
       cpu_mode: cloud.nova.virtType === "kvm" ? "host-model" : "none",
       disk_cachemodes: "network=writeback",
       ...diskOptions(cloud, host),
+      hw_disk_discard: "unmap",
       live_migration_inbound_addr: management,
       // Slows down a server that changes its memory faster than the network copies it.
       live_migration_permit_auto_converge: true,
@@ -330,6 +339,10 @@ function novaComputeConf(target: Target): IniSections {
         rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
         rbd_user: clusterOf(cloud).users.cinder,
       }),
+      // A server of the machine type q35 needs one for each volume and port. This is Nova's most.
+      num_pcie_ports: 28,
+      // Barbican has the key of a TPM's data.
+      swtpm_enabled: cloud.services.includes("barbican"),
       virt_type: cloud.nova.virtType,
     },
     workarounds: {

@@ -108,7 +108,13 @@ const service = apiService({
     const common = commonSections(cloud, host);
     const sections = {
       ...common,
-      DEFAULT: { ...common.DEFAULT, metadata_workers: 1 },
+      DEFAULT: { ...common.DEFAULT, allow_resize_to_same_host: true, metadata_workers: 1 },
+      api: {
+        // Neutron's domain for the names of ports.
+        dhcp_domain: cloud.neutron.domain,
+        // Terraform and Kubernetes take a server that a list lacks for deleted.
+        list_records_by_skipping_down_cells: false,
+      },
       api_database: databaseSection(cloud, "nova", "nova_api"),
       cache: cacheSection(cloud),
       conductor: { workers: cloud.workers.rpc },
@@ -122,6 +128,8 @@ const service = apiService({
       oslo_middleware: { enable_proxy_headers_parsing: true },
       scheduler: {
         discover_hosts_in_cells_interval: 15,
+        // Servers of one anti-affinity group that start together can choose the same host.
+        max_attempts: 10,
         workers: cloud.workers.rpc,
       },
       vnc: {

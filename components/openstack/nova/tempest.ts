@@ -33,8 +33,7 @@ export const tempest: Tempest = {
       },
       "compute-feature-enabled": {
         attach_encrypted_volume: cloud.services.includes("barbican"),
-        // Nova refuses to resize a server on its host.
-        resize: computes > 1,
+        resize: true,
       },
     };
   },

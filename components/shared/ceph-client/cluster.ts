@@ -33,12 +33,13 @@ export function clusterOf(cloud: Cloud): Cluster {
 export function capabilities(cloud: Cloud): Record<keyof Cluster["users"], Record<string, string>> {
   const { pools, tiers } = clusterOf(cloud);
   const writes = (pool: string): string => `profile rbd pool=${pool}`;
-  const written = [pools.volumes, pools.vms, ...tiers.map(({ pool }) => pool)];
+  // Nova writes the snapshots of servers to the pool of images.
+  const written = [pools.volumes, pools.vms, pools.images, ...tiers.map(({ pool }) => pool)];
   return {
     cinder: {
       mon: "profile rbd",
       mgr: "profile rbd",
-      osd: [...written.map(writes), `profile rbd-read-only pool=${pools.images}`].join(", "),
+      osd: written.map(writes).join(", "),
     },
     glance: { mon: "profile rbd", mgr: writes(pools.images), osd: writes(pools.images) },
   };

@@ -140,6 +140,9 @@ export const ceph: Service = {
           classes: cloud.ceph.deviceClass ? poolClasses(cloud).map((each) => each.join(" ")) : [],
           failure_domain: cloud.ceph.failureDomain,
           leads: leader(cloud) === host.name,
+          purged: poolClasses(cloud)
+            .map(([pool]) => pool)
+            .filter((pool) => pool !== clusterOf(cloud).pools.vms),
           size: cloud.ceph.replicas,
         },
         script: "ceph/classes.sh",
@@ -170,7 +173,7 @@ function sharedParams(cloud: Cloud, { disks, osds = [] }: Host): StepContent["pa
 /** Functions of the steps bootstrap and start. */
 function scriptFiles(): ServiceFiles {
   return Object.fromEntries(
-    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh"].map((name) => [
+    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh", "ceph/trash.sh"].map((name) => [
       `/usr/local/lib/openstack-ha/${name}`,
       { content: scriptFile(name) },
     ]),

@@ -5,6 +5,8 @@ ceph() { timeout 30 ceph "$@" </dev/null; }
 
 # shellcheck source=racks.sh
 . /usr/local/lib/openstack-ha/ceph/racks.sh
+# shellcheck source=trash.sh
+. /usr/local/lib/openstack-ha/ceph/trash.sh
 
 over=$(param failure_domain)
 
@@ -35,4 +37,5 @@ if [[ $(param leads) == true ]]; then
       change "pool $pool on all OSDs" ceph osd pool set "$pool" crush_rule "$plain"
     fi
   done <<<"$rules"
+  for pool in $(param purged); do purge_trash "$pool"; done
 fi

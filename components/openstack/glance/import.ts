@@ -1,0 +1,69 @@
+import { isIPv4 } from "node:net";
+import type { Cloud } from "../../config";
+import { scriptFile } from "../../core/document";
+import { lines } from "../../core/render";
+import type { ServiceFiles } from "../../core/service";
+import { MORE_RULES } from "../../hosts/firewall";
+import { KEYSTONE_PORT } from "../oslo";
+
+/** Image import works on users' files and URLs. It must neither fill a controller's disk nor fetch from the site's own networks. */
+
+export const STAGING = "/var/lib/glance/staging";
+const MOUNT = "/usr/local/lib/openstack-ha/glance-staging";
+const RULES = `${MORE_RULES}/glance.nft`;
+const DROP_IN = "/etc/systemd/system/glance-api.service.d/import.conf";
+
+export const IMPORT_PATHS: readonly string[] = [MOUNT, RULES];
+
+const PRIVATE = [
+  "10.0.0.0/8",
+  "100.64.0.0/10",
+  "169.254.0.0/16",
+  "172.16.0.0/12",
+  "192.168.0.0/16",
+];
+
+export function importFiles(cloud: Cloud, port: number): ServiceFiles {
+  return {
+    [MOUNT]: { content: scriptFile("glance/staging.sh"), mode: "0755" },
+    [RULES]: { content: rules(cloud, port), validate: ["nft", "--check", "--file", "{}"] },
+    [DROP_IN]: {
+      content: lines(
+        "[Service]",
+        `ExecStartPre=+/usr/sbin/nft --file ${RULES}`,
+        `ExecStartPre=+${MOUNT} ${STAGING} ${cloud.glance.stagingGiB}`,
+      ),
+    },
+  };
+}
+
+/** Glance's own filter looks at a URL's text. A name or a redirect can lead anywhere. */
+function rules({ ceph, hosts, networks, vips }: Cloud, port: number): string {
+  const monitors = ceph.external?.monitors.flatMap((each) => /:(\d+)$/.exec(each)?.[1] ?? []) ?? [];
+  const ofCeph = [...new Set(["3300", "6789", "6800-7568", ...monitors])];
+  const bmcs = hosts.flatMap(({ bmc }) => (bmc && isIPv4(bmc.address) ? bmc.address : []));
+  const inside = new Set([...PRIVATE, ...Object.values(networks).map(({ cidr }) => cidr), ...bmcs]);
+  return lines(
+    "table inet openstack_ha_glance",
+    "delete table inet openstack_ha_glance",
+    "table inet openstack_ha_glance {",
+    "    chain connects {",
+    "        tcp dport 53 accept",
+    `        ip daddr ${vips.internal} tcp dport { 3306, ${KEYSTONE_PORT} } accept`,
+    `        ip daddr { 127.0.0.1, ${networks.management.cidr} } tcp dport { ${port}, 11211 } accept`,
+    ...(ceph.enabled
+      ? [
+          `        ${ceph.external ? "" : `ip daddr ${networks.storage.cidr} `}tcp dport { ${ofCeph.join(", ")} } accept`,
+        ]
+      : []),
+    "        fib daddr type local reject",
+    `        ip daddr { ${[...inside].join(", ")} } reject`,
+    "        ip6 daddr != 2000::/3 reject",
+    "    }",
+    "    chain output {",
+    "        type filter hook output priority filter; policy accept;",
+    '        tcp flags & (syn | ack) == syn meta skuid "glance" jump connects',
+    "    }",
+    "}",
+  );
+}
