@@ -161,6 +161,11 @@ command("bake", "build the images of a lab's hosts; up does it too");
 program.commandsGroup("Use:");
 command("launch <name>", "boot a server (VM), and print how to log in")
   .option("--flavor <name>", "its size", "m1.small")
+  .option("--image <name>", "its image. Default: debian-13 if the cloud builds it, or test")
+  .option(
+    "--user <name>",
+    "the image's account for SSH. Default: its property image_original_user, or debian",
+  )
   .option("--delete", "delete it instead");
 command("dashboard", "print the dashboard's address and login");
 command("credentials", "write the files that give access to the cloud, and list them");

@@ -2,6 +2,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { Guests } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
+import { type Cloud } from "../../components/config";
+import { DEBIAN_IMAGE, DEBIAN_NEEDS, TEST_IMAGE } from "../../components/config/images";
 import { stackCloud } from "../project/stack";
 import { announce } from "../terminal";
 import { cloudFolder } from "../../components/core/paths";
@@ -10,10 +12,13 @@ import { stackOutputs } from "../project/state";
 interface Options {
   readonly delete?: boolean;
   readonly flavor: string;
+  readonly image?: string;
+  readonly user?: string;
 }
 
 export async function run(stack: string, options: Options, name: string): Promise<void> {
-  announce(stackCloud(stack));
+  const cloud = stackCloud(stack);
+  announce(cloud);
   const api = await OpenStack.admin(stackOutputs(stack));
   const folder = path.join(cloudFolder(stack), "servers");
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -25,11 +30,27 @@ export async function run(stack: string, options: Options, name: string): Promis
   }
   if (await servers.find(name))
     throw new Error(`there is a server ${name} already. Fix: choose another name`);
+  const image = options.image ?? usualImage(cloud, options.flavor);
+  await servers.useImage(image);
+  servers.user = options.user ?? servers.user;
+  if (image === TEST_IMAGE)
+    console.error(
+      `warning: the image test runs in memory, so ${name} loses its files at a reboot. Fix: set content.debianImage, or add --image`,
+    );
   await servers.prepare();
   const server = await servers.bootNamed(name, options.flavor);
   console.log(`${name} boots at ${server.floating}`);
   await servers.reached(server);
   const key = path.relative(process.cwd(), path.join(folder, "key"));
-  console.log(`log in  ssh -i ${key} debian@${server.floating}`);
+  console.log(`log in  ssh -i ${key} ${servers.user}@${server.floating}`);
   console.log(`delete  ./cloud launch ${name} --delete -s ${stack}`);
+}
+
+/** Debian, if the cloud has it and the flavor is large enough. */
+function usualImage({ content }: Cloud, flavor: string): string {
+  const isSmall = content.flavors.some(
+    ({ diskGiB, name, ramMiB }) =>
+      name === flavor && (diskGiB < DEBIAN_NEEDS.minDiskGb || ramMiB < DEBIAN_NEEDS.minRamMb),
+  );
+  return content.debianImage && !isSmall ? DEBIAN_IMAGE : TEST_IMAGE;
 }

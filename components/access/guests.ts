@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { TEST_IMAGE } from "../config/images";
 import { eventually, Final, ignoring, type Json, type OpenStack, type Thing } from "./openstack";
 import { collect } from "../core/process";
 import { stretched } from "../core/time";
@@ -57,6 +58,9 @@ export class Guests {
   private network = "";
   private router = "";
   private external = "";
+  private image = TEST_IMAGE;
+  /** The account for SSH. */
+  user = USER;
 
   constructor(
     private readonly api: OpenStack,
@@ -70,6 +74,27 @@ export class Guests {
 
   private name(what: string): string {
     return `${this.prefix}-${what}`;
+  }
+
+  /** Boot servers from this image, instead of the test image. */
+  async useImage(name: string): Promise<void> {
+    this.image = name;
+    const { image_original_user: user = USER, os_admin_user: admin = user } =
+      await this.findImage();
+    this.user = String(admin);
+  }
+
+  private async findImage(): Promise<Json> {
+    const { api, image: name } = this;
+    const image = await api.offered(
+      "image",
+      `/v2/images?name=${encodeURIComponent(name)}`,
+      "images",
+      name,
+    );
+    if (image) return { ...image };
+    const fix = name === TEST_IMAGE ? "set content.testImage" : "add it to content.images";
+    throw new Error(`expected the image ${name}, got none. Fix: ${fix}`);
   }
 
   /** Security group and key for the servers, as far as they are missing. */
@@ -161,10 +186,10 @@ export class Guests {
   /** A server in any network, without a floating address. Its id, as soon as it runs. */
   async create(name: string, size: string, network: string, host?: string): Promise<string> {
     const { api } = this;
-    const image = await api.offered("image", "/v2/images?name=test", "images", "test");
+    const image = await this.findImage();
     const flavors = await api.get<Named[]>(COMPUTE, "/flavors", "flavors");
     const flavor = flavors.find((each) => each.name === size);
-    if (!image) throw new Error("expected the image test, got none. Fix: set content.testImage");
+
     if (!flavor)
       throw new Error(
         `expected the flavor ${size}, got ${flavors.map((each) => each.name).join(", ")}. Fix: choose one of these, or add it to content.flavors`,
@@ -262,7 +287,7 @@ export class Guests {
       // The server made its host key at boot, so it can't be known.
       ...["-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null"],
       ...["-o", "LogLevel=ERROR", "-o", `ConnectTimeout=${stretched(10)}`],
-      ...[`${USER}@${floating}`, command],
+      ...["-l", this.user, floating, command],
     ];
     const { status, stdout, stderr } = await collect("ssh", args, {
       timeout: stretched(limitSeconds) * 1000,

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { content } from "./content";
 import { inTheLab } from "./lab-defaults";
 import { optionalServices, SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
 import { FORMER_OPTIONS } from "./former";
@@ -10,7 +11,6 @@ import {
   groupName,
   integer,
   label,
-  properties,
   text,
   addressRange,
   interfaceName,
@@ -534,57 +534,7 @@ const workers = z
   })
   .describe("How many processes serve the OpenStack services.");
 
-const flavor = z.strictObject({
-  name: label("flavor name")
-    .max(64)
-    .meta({ description: "Unique.", examples: ["m1.small"] }),
-  vcpus: integer(1, 256).describe("Virtual processors."),
-  ramMiB: integer(32, 16777216).describe("MiB of memory."),
-  diskGiB: integer(0, 65536).describe("GiB of the root disk."),
-  group: groupName.describe("Its servers run only on hosts of this compute group.").optional(),
-  extraSpecs: properties
-    .meta({ description: "Nova's extra specs.", examples: [{ "hw:cpu_policy": "dedicated" }] })
-    .optional(),
-});
-
 const configValue = z.union([z.string(), z.number(), z.boolean()]);
-
-const content = z
-  .strictObject({
-    enabled: flag(true).describe("Whether to create this content. Default true."),
-    testImage: flag(true).describe("Whether to build a tiny test image. Default true."),
-    flavors: z
-      .array(flavor)
-      .describe("Flavors. Default: m1.nano, m1.micro, m1.small.")
-      .default([
-        { name: "m1.nano", vcpus: 1, ramMiB: 192, diskGiB: 1 },
-        { name: "m1.micro", vcpus: 1, ramMiB: 256, diskGiB: 1 },
-        { name: "m1.small", vcpus: 1, ramMiB: 2048, diskGiB: 20 },
-      ]),
-    floatingPool: z
-      .strictObject({
-        start: address.describe(
-          "First floating address. Default: the middle of the external network.",
-        ),
-        end: address.describe("Last floating address. Default: the last but one of the network."),
-      })
-      .describe("Floating addresses of servers (VMs).")
-      .optional(),
-    quotas: z
-      .strictObject({
-        instances: integer(0, 100000, 20).describe("Servers (VMs). Default 20."),
-        cores: integer(0, 1000000, 40).describe("Virtual processors. Default 40."),
-        ramMiB: integer(0, 1000000000, 51200).describe(
-          "MiB of memory. Default 51200 (Nova's own).",
-        ),
-        volumes: integer(0, 100000, 20).describe("Volumes. Default 20."),
-        gigabytes: integer(0, 10000000, 200).describe("GiB of volumes. Default 200."),
-        floatingips: integer(0, 100000, 20).describe("Floating addresses. Default 20."),
-      })
-      .describe("What the project demo may use.")
-      .prefault({}),
-  })
-  .describe("Image, flavors, networks and quotas that the deployment creates.");
 
 /** Shortest seed taken: 32 characters of base64 are 192 bits. */
 export const minimumSeedLength = 32;

@@ -2,6 +2,7 @@ import { checkAddresses, checkNetworks } from "./addresses";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
 import { checkFencing } from "./fencing";
+import { checkImages } from "./images";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
@@ -41,6 +42,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkPlacement(candidate, report);
   checkBackends(candidate, report, warn);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
+  checkImages(candidate, report);
   checkGroups(candidate, report, warn);
   checkConnections(candidate, report, warn);
   checkHeartbeats(candidate, warn);

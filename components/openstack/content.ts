@@ -1,23 +1,15 @@
-import { createHash } from "node:crypto";
-import * as fs from "node:fs";
-import * as path from "node:path";
-import * as command from "@pulumi/command";
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import type { Context } from "../core/deploy";
-import { sortedJson } from "../core/document";
-import { SUITE } from "../hosts/created";
-import { formerTestImages } from "./former-image";
+import { images } from "./images";
+import { allFlavors } from "./scs";
 import { novaProperties } from "./nova/groups";
 import { apiOptions } from "./registration";
-import { scriptCommand, scriptPath } from "../core/paths";
-import { inDatabases } from "./databases";
+
 import { EXTERNAL, hasExternal } from "../config/layout";
 import { volumeTypes } from "../config/backends";
 
-/** Where the test image is built. */
-const GUEST = scriptPath("guest");
 /** No limit. */
 const UNLIMITED = -1;
 
@@ -36,14 +28,12 @@ export class Content extends pulumi.ComponentResource {
 
     const { cloud } = context;
     const options = apiOptions(this, context, "content", apis);
-    const images = cloud.content.testImage
-      ? (formerTestImages(context.journal, options) ?? [this.testImage(cloud, options)])
-      : [];
+
     const flavors = this.flavors(cloud, options);
     const subnets = hasExternal(cloud) ? [this.externalNetwork(cloud, options)] : [];
     this.externalNetworkId = subnets[0]?.networkId;
     this.ids = [
-      ...images,
+      ...images(context, this, options),
       ...flavors,
       ...subnets,
       ...volumeTypes(cloud).map((name) => this.volumeType(name, options)),
@@ -52,38 +42,8 @@ export class Content extends pulumi.ComponentResource {
     this.registerOutputs({});
   }
 
-  /** Debian's kernel with a root of a few MiB. */
-  private testImage(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource {
-    const spec = sortedJson({ suite: SUITE, user: "debian" });
-    const key = guestKey(spec);
-    // The same on every machine that makes a plan; a link to the cache on the one that builds it.
-    const folder = `.cloud/${cloud.stack}/guest-${key}`;
-    const guest = new command.local.Command(
-      "content-guest",
-      {
-        create: `${scriptCommand("guest/provide")} ${folder}`,
-        environment: { GUEST_SPEC: spec, GUEST_KEY: key },
-        addPreviousOutputInEnv: false,
-      },
-      { parent: this, customTimeouts: { create: "20m", update: "20m" } },
-    );
-    const apis = options.dependsOn as pulumi.Resource[];
-    return new openstack.images.Image(
-      inDatabases(cloud, "content-image-test"),
-      {
-        name: "test",
-        containerFormat: "bare",
-        diskFormat: "raw",
-        localFilePath: `${folder}/disk.raw`,
-        visibility: "public",
-      },
-      // Its name is free only when the one before it is gone.
-      { ...options, dependsOn: [guest, ...apis], deleteBeforeReplace: true },
-    );
-  }
-
   private flavors(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource[] {
-    return cloud.content.flavors.map(
+    return allFlavors(cloud.content).map(
       ({ name, vcpus, ramMiB, diskGiB, extraSpecs, group }) =>
         new openstack.compute.Flavor(
           `content-flavor-${name}`,
@@ -183,15 +143,4 @@ export class Content extends pulumi.ComponentResource {
       options,
     );
   }
-}
-
-/** Changes with all that decides what is in the image. */
-function guestKey(spec: string): string {
-  const hash = createHash("sha256").update(spec);
-  const files = fs.readdirSync(GUEST, { recursive: true, encoding: "utf8" });
-  for (const file of files.filter((each) => !each.endsWith(".md")).sort()) {
-    const full = path.join(GUEST, file);
-    if (fs.statSync(full).isFile()) hash.update(`${file}\0`).update(fs.readFileSync(full));
-  }
-  return hash.digest("hex").slice(0, 12);
 }

@@ -19,8 +19,12 @@ case $1 in
     done
     # shellcheck disable=SC2086 # A list of names.
     chroot "$root" grub-mkimage -O i386-pc -c /boot/grub/early.cfg -p /boot/grub -o /boot/grub/core.img $GRUB_MODULES
-    # Updates are the operator's, not a timer's that holds dpkg's lock while a step wants it.
-    systemctl --root="$root" --quiet mask apt-daily.timer apt-daily-upgrade.timer
+    if [ "$USE" = server ]; then
+      echo 'datasource_list: [ConfigDrive, OpenStack, None]' >"$root/etc/cloud/cloud.cfg.d/90_openstack-ha.cfg"
+    else
+      # Updates are the operator's, not a timer's that holds dpkg's lock while a step wants it.
+      systemctl --root="$root" --quiet mask apt-daily.timer apt-daily-upgrade.timer
+    fi
     systemctl --root="$root" --quiet enable systemd-networkd.service
     # Each host is given its own.
     rm -f "$root"/etc/ssh/ssh_host_*_key "$root"/etc/ssh/ssh_host_*_key.pub "$root/etc/hostname" "$root/etc/resolv.conf"
