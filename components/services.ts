@@ -19,6 +19,7 @@ import { ovn } from "./openstack/ovn/ovn";
 import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
 import { placement } from "./openstack/placement/placement";
 import type { Service } from "./core/service";
+import { unfinished } from "./openstack/unfinished/unfinished";
 import { ceph } from "./shared/ceph/ceph";
 import { cephClient } from "./shared/ceph-client/ceph-client";
 import { mariadb } from "./shared/mariadb/mariadb";
@@ -55,6 +56,7 @@ const ALL = {
   "cinder-backends": cinderBackends,
   barbican,
   heat,
+  unfinished,
   horizon,
   "nova-compute": novaCompute,
   "instance-ha": instanceHa,

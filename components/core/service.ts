@@ -134,6 +134,16 @@ export interface OsloOptions {
 }
 export type ServiceFiles = Readonly<Record<string, ServiceFile>>;
 
+/** Users' requests that a service has begun and not ended (components/openstack/unfinished). */
+export interface Unfinished {
+  /** SQL for the kind, id and state of what has not changed since `@before`. */
+  readonly list: string;
+  /** SQL that ends with an error what no daemon has worked on since `@before`. It deletes nothing, and prints what it finds. */
+  readonly end: string;
+  /** A script that gets those lines and runs as the service, if SQL can't do the work. */
+  readonly program?: string;
+}
+
 export type StepName = `${ServiceName}.${Stage}`;
 
 /** One stage of a service: a step on each of its hosts. */
@@ -189,6 +199,7 @@ export interface Service {
   ) => { readonly memoryMiB: number; readonly cpus: number };
   /** What `./cloud verify` has to know of it. */
   readonly tempest?: Tempest | undefined;
+  readonly unfinished?: Unfinished;
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

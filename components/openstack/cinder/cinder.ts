@@ -17,6 +17,7 @@ import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
 import type { Cloud } from "../../config";
+import { unfinished } from "./unfinished";
 
 export const CINDER_PORT = 8776;
 
@@ -102,6 +103,7 @@ const api = apiService({
  */
 export const cinder: Service = {
   ...api,
+  unfinished,
   when: (cloud) => volumeTypes(cloud).length > 0,
   watched: {
     "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },

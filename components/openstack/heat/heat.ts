@@ -11,13 +11,14 @@ import {
   transportUrl,
 } from "../oslo";
 import { tempest } from "./tempest";
+import { unfinished } from "./unfinished";
 
 const PORT = 8004;
 
 const service = apiService({
   name: "heat",
   why: "stateless: stacks are in the database, and the engines share their queues",
-  whenItDies: "the other controllers take over. A stack can stay IN_PROGRESS",
+  whenItDies: "the other controllers take over. A stack that it was working on fails",
   health: "/healthcheck",
   // Not heat-api-cfn: Debian's Keystone refuses the signatures of its URLs since OSSA-2025-002.
   memoryMiB: 400,
@@ -45,8 +46,7 @@ const service = apiService({
   environment: apisOnly,
   restarts: {
     what: "Heat's engine",
-    notice:
-      "a stack that it is working on stays IN_PROGRESS until `openstack stack update --existing`",
+    notice: "a stack that it is working on fails. `openstack stack update --existing` completes it",
     apiCallsMayFail: true,
   },
   options: { namespaces: ["heat.common.config"], unlisted: ["trustee"] },
@@ -85,6 +85,7 @@ const service = apiService({
 
 export const heat: Service = {
   ...service,
+  unfinished,
   stages: {
     ...service.stages,
     verify: {

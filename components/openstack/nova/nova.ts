@@ -23,6 +23,7 @@ import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { tempest } from "./tempest";
 import { rbdOptions } from "../../shared/ceph-client/cluster";
+import { unfinished } from "./unfinished";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
@@ -145,6 +146,7 @@ const service = apiService({
 /** Nova's API, metadata, conductor, scheduler and console proxy. */
 export const nova: Service = {
   ...service,
+  unfinished,
   stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
 };
 

@@ -1,0 +1,32 @@
+import type { Unfinished } from "../../core/service";
+
+const OLD = "deleted = 0 AND COALESCE(updated_at, created_at) < @before";
+
+/** Cinder records which daemon works on what. */
+const ABANDONED = `${OLD} AND status IN ('creating', 'downloading', 'deleting') AND id NOT IN (
+  SELECT resource_id FROM cinder.workers JOIN cinder.services ON services.id = service_id
+  WHERE services.updated_at >= @before AND topic = 'cinder-volume')`;
+
+/** Cinder's own cleanup needs a daemon's record, and would repeat a deletion. */
+const end = (table: string, only: string): string => `START TRANSACTION;
+SELECT id FROM cinder.${table} WHERE ${only} AND ${ABANDONED};
+UPDATE cinder.${table} SET status = IF(status = 'deleting', 'error_deleting', 'error'), updated_at = UTC_TIMESTAMP()
+  WHERE ${only} AND ${ABANDONED};
+COMMIT;`;
+
+export const unfinished: Unfinished = {
+  list: ["volume", "snapshot", "backup"]
+    .map(
+      (kind) =>
+        `SELECT '${kind}', id, status FROM cinder.${kind}s WHERE ${OLD} AND status LIKE '%ing%' AND status NOT RLIKE '^(error|awaiting)';`,
+    )
+    .join("\n"),
+  // There are no such records for groups, migrations, and the snapshots that are deleted with their volume.
+  end: [
+    end(
+      "volumes",
+      "group_id IS NULL AND COALESCE(migration_status, 'success') IN ('success', 'error')",
+    ),
+    end("snapshots", "group_snapshot_id IS NULL AND status = 'creating'"),
+  ].join("\n"),
+};

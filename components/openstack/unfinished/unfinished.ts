@@ -1,0 +1,76 @@
+import { type Check, scriptFile } from "../../core/document";
+import { lines, unitPath } from "../../core/render";
+import type { Service, ServiceFiles, Target } from "../../core/service";
+
+const NAME = "openstack-ha-unfinished";
+const FOLDER = "/usr/local/lib/openstack-ha/unfinished";
+/** Longer than a failover, and than any of the services waits for a daemon's report. */
+const LOST_SECONDS = 300;
+
+const check: Check = () => ({ params: { name: NAME }, verify: "unfinished/verify.sh" });
+
+/** OpenStack's daemons take a request from its queue before they work on it, so it is lost with their host. */
+export const unfinished: Service = {
+  name: "unfinished",
+  layer: "openstack",
+  roles: ["controller"],
+  needsCompute: true,
+  mode: "active/active",
+  manager: "systemd",
+  why: "gives an error to servers, volumes and stacks whose request was lost. The controller with the internal VIP does it",
+  whenItDies: "the next controller with the VIP continues",
+  health: "its timer runs",
+  memoryMiB: 0,
+  packages: [],
+  ownUnits: [`${NAME}.timer`],
+  ports: [],
+  impacts: [],
+  check,
+
+  stages: {
+    // Its queries need their tables.
+    configure: {
+      afterAll: ["nova.bootstrap", "cinder.bootstrap", "heat.bootstrap"],
+      content: (target) => ({ files: files(target), directories: { [FOLDER]: { purge: true } } }),
+    },
+    start: {
+      content: ({ cloud, host }) => ({ ...check(cloud, host), script: "unfinished/start.sh" }),
+    },
+  },
+};
+
+function files({ cloud: { timeFactor, vips }, services }: Target): ServiceFiles {
+  const own = services.flatMap(({ name, unfinished: work }) => [
+    ...(work ? [[`${FOLDER}/${name}.sql`, { content: `${work.end}\n` }] as const] : []),
+    ...(work?.program
+      ? [[`${FOLDER}/${name}`, { content: scriptFile(work.program), mode: "0755" }] as const]
+      : []),
+  ]);
+  return {
+    ...Object.fromEntries<ServiceFiles[string]>(own),
+    [`${FOLDER}/end`]: { content: scriptFile("unfinished/end.sh"), mode: "0755" },
+    [unitPath(NAME)]: {
+      content: lines(
+        "[Unit]",
+        "Description=End requests that were lost",
+        "",
+        "[Service]",
+        "Type=oneshot",
+        `ExecStart=${FOLDER}/end ${vips.internal} ${LOST_SECONDS * timeFactor}`,
+        "TimeoutStartSec=300",
+      ),
+    },
+    [`/etc/systemd/system/${NAME}.timer`]: {
+      content: lines(
+        "[Timer]",
+        // After a power cut of all hosts, the daemons first have to empty their queues.
+        `OnActiveSec=${LOST_SECONDS * timeFactor}`,
+        `OnUnitInactiveSec=${30 * timeFactor}`,
+        "AccuracySec=1",
+        "",
+        "[Install]",
+        "WantedBy=timers.target",
+      ),
+    },
+  };
+}
