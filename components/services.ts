@@ -5,21 +5,29 @@ import { pacemaker } from "./ha/pacemaker/pacemaker";
 import { base } from "./hosts/base/base";
 import { watchdog } from "./hosts/watchdog/watchdog";
 import { barbican } from "./openstack/barbican/barbican";
+import { bind } from "./openstack/bind/bind";
+import { cinderBackup } from "./openstack/cinder-backup/cinder-backup";
 import { cinder } from "./openstack/cinder/cinder";
+import { designate } from "./openstack/designate/designate";
 import { glance } from "./openstack/glance/glance";
 import { heat } from "./openstack/heat/heat";
 import { horizon } from "./openstack/horizon/horizon";
 import { instanceHa } from "./openstack/instance-ha/instance-ha";
 import { keystone } from "./openstack/keystone/keystone";
+import { manilaShare } from "./openstack/manila-share/manila-share";
+import { manila } from "./openstack/manila/manila";
 import { neutron } from "./openstack/neutron/neutron";
 import { neutronMetadata } from "./openstack/neutron-metadata/neutron-metadata";
 import { nova } from "./openstack/nova/nova";
 import { novaCompute } from "./openstack/nova-compute/nova-compute";
+import { objectStorage } from "./openstack/object-storage/object-storage";
+import { octavia } from "./openstack/octavia/octavia";
 import { ovn } from "./openstack/ovn/ovn";
 import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
 import { placement } from "./openstack/placement/placement";
 import type { Service } from "./core/service";
 import { unfinished } from "./openstack/unfinished/unfinished";
+import { cephMds } from "./shared/ceph-mds/ceph-mds";
 import { ceph } from "./shared/ceph/ceph";
 import { cephClient } from "./shared/ceph-client/ceph-client";
 import { mariadb } from "./shared/mariadb/mariadb";
@@ -46,6 +54,7 @@ const ALL = {
   openid,
   "ceph-client": cephClient,
   ceph,
+  "ceph-mds": cephMds,
   glance,
   placement,
   nova,
@@ -56,6 +65,13 @@ const ALL = {
   "cinder-backends": cinderBackends,
   barbican,
   heat,
+  "cinder-backup": cinderBackup,
+  "object-storage": objectStorage,
+  octavia,
+  bind,
+  designate,
+  manila,
+  "manila-share": manilaShare,
   unfinished,
   horizon,
   "nova-compute": novaCompute,

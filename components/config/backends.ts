@@ -1,4 +1,5 @@
 import { hasOneController } from "./availability";
+import { SERVICE_OPTIONS } from "./catalogue";
 import type { Cloud } from "./cloud";
 import { hasCompute } from "./layout";
 import { type Candidate, checkNames, type Report } from "./rules";
@@ -24,6 +25,13 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
   const { ceph, volumeBackends } = candidate.settings;
   if (!ceph || !volumeBackends) return;
   checkCeph(candidate, report);
+  for (const [i, name] of (candidate.settings.services ?? []).entries())
+    if ("needsOwnCeph" in SERVICE_OPTIONS[name] && (ceph.external || !ceph.enabled))
+      report(
+        `services[${i}]`,
+        `${name} needs the cloud's own Ceph`,
+        "remove it, or use hosts with the role storage",
+      );
   checkServerDisks(candidate, report, warn);
   for (const [list, all] of [
     ["ceph.tiers", ceph.tiers],

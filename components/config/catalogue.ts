@@ -1,16 +1,21 @@
 import { options as haproxy } from "../ha/haproxy/options";
 import { options as pacemaker } from "../ha/pacemaker/options";
 import { options as barbican } from "../openstack/barbican/options";
+import { options as cinderBackup } from "../openstack/cinder-backup/options";
 import { options as cinder } from "../openstack/cinder/options";
+import { options as designate } from "../openstack/designate/options";
 import { options as glance } from "../openstack/glance/options";
 import { options as heat } from "../openstack/heat/options";
 import { options as horizon } from "../openstack/horizon/options";
 import { options as instanceHa } from "../openstack/instance-ha/options";
 import { options as keystone } from "../openstack/keystone/options";
+import { options as manila } from "../openstack/manila/options";
 import { options as neutronMetadata } from "../openstack/neutron-metadata/options";
 import { options as neutron } from "../openstack/neutron/options";
 import { options as novaCompute } from "../openstack/nova-compute/options";
 import { options as nova } from "../openstack/nova/options";
+import { options as objectStorage } from "../openstack/object-storage/options";
+import { options as octavia } from "../openstack/octavia/options";
 import { options as placement } from "../openstack/placement/options";
 import { options as ceph } from "../shared/ceph/options";
 import { options as mariadb } from "../shared/mariadb/options";
@@ -40,6 +45,11 @@ export const SERVICE_OPTIONS = {
   "cinder-backends": cinderBackends,
   barbican,
   heat,
+  "cinder-backup": cinderBackup,
+  "object-storage": objectStorage,
+  octavia,
+  designate,
+  manila,
   horizon,
   "nova-compute": novaCompute,
   "instance-ha": instanceHa,

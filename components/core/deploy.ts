@@ -166,7 +166,7 @@ export class Deployment {
     const steps = new Map<string, Step>();
     const create = (host: Host, others: readonly Step[]): void => {
       const reads = [
-        ...(stage === "start" ? [stepName(entry, "configure")] : []),
+        ...(stage === "start" && entry.stages.configure ? [stepName(entry, "configure")] : []),
         ...(plan.reads ?? []),
       ].flatMap((name) => this.on(name).get(host.name)?.document ?? []);
       const step = new Step(

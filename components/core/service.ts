@@ -58,6 +58,8 @@ export interface Port {
   readonly last?: number;
   /** Who may send to it: other hosts, only their tunnel endpoints, or also `firewall.operators`. Default hosts. */
   readonly peers?: "hosts" | "tunnel" | "operators";
+  /** The daemon also listens on the public VIP, for everybody. HAProxy has no part in that. */
+  readonly public?: true;
   /** False if no daemon of the host listens there. */
   readonly listens?: false;
 }
@@ -144,6 +146,13 @@ export interface Unfinished {
   readonly program?: string;
 }
 
+/** What a service needs in the cloud's own Ceph. Its user has the service's name, and the key `ceph-NAME`. */
+export interface InCeph {
+  readonly application: "cephfs" | "rbd" | "rgw";
+  readonly pools: readonly string[];
+  readonly capabilities: Readonly<Record<string, string>>;
+}
+
 export type StepName = `${ServiceName}.${Stage}`;
 
 /** One stage of a service: a step on each of its hosts. */
@@ -200,6 +209,11 @@ export interface Service {
   /** What `./cloud verify` has to know of it. */
   readonly tempest?: Tempest | undefined;
   readonly unfinished?: Unfinished;
+  readonly inCeph?: InCeph;
+  /** Pacemaker runs the unit of its name on one controller. */
+  readonly single?: true;
+  /** Lines of Python for the dashboard's settings. */
+  readonly dashboard?: readonly string[];
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

@@ -54,8 +54,11 @@ function chain(name: string, hook: string, rules: readonly string[]): string[] {
   return [`    chain ${name} {`, ...all.map((rule) => `        ${rule}`), "    }"];
 }
 
-function toPublicApis({ cloud, services }: Target): string {
-  return `ip daddr ${cloud.vips.public} tcp dport ${set(publicPorts(cloud, services))} accept`;
+function toPublicApis({ cloud, services }: Target): string[] {
+  const direct = services.flatMap(({ ports }) => ports).filter((port) => port.public);
+  return [`tcp dport ${set(publicPorts(cloud, services))}`, ...to(direct)].map(
+    (ports) => `ip daddr ${cloud.vips.public} ${ports} accept`,
+  );
 }
 
 /** New connections from such a network end at the public VIP's ports, and none goes on to another network. */
@@ -67,7 +70,7 @@ function outsideChains(target: Target, network: NetworkName): string[] {
   return [
     ...chain(`from_${network}`, "input", [
       `iifname != "${nics[network]}" accept`,
-      toPublicApis(target),
+      ...toPublicApis(target),
       // This program may log in here, on 22 behind a forwarded port.
       ...(logsInHere ? [`tcp dport ${set([22, ssh.port])} accept`] : []),
       `${NEW} drop`,
@@ -124,7 +127,7 @@ function peersChain(target: Target): string[] {
   ];
   return chain("by_peer", "input", [
     "iif lo accept",
-    ...(apis.length > 0 ? [toPublicApis(target)] : []),
+    ...(apis.length > 0 ? toPublicApis(target) : []),
     ...openTo("tunnel").flatMap((port) => [
       ...from(tunnelPeers(cloud), `${port} accept`),
       `${port} drop`,

@@ -47,6 +47,8 @@ interface ApiServiceArgs {
   readonly daemons?: readonly string[];
   /** Daemons that Debian ships without a unit. */
   readonly daemonsWithoutUnit?: readonly string[];
+  /** Further lines for its units. */
+  readonly unitOptions?: readonly string[];
   /** Variables for its units. */
   readonly environment?: (cloud: Cloud) => Readonly<Record<string, string>>;
   /** What a changed configuration restarts, and who notices. Leave it out if there are only APIs, which reload. */
@@ -93,8 +95,12 @@ export function apiService(args: ApiServiceArgs): Service {
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
 
-  const environment = (cloud: Cloud): string[] =>
-    Object.entries(args.environment?.(cloud) ?? {}).map((pair) => `Environment=${pair.join("=")}`);
+  const environment = (cloud: Cloud): string[] => [
+    ...Object.entries(args.environment?.(cloud) ?? {}).map(
+      (pair) => `Environment=${pair.join("=")}`,
+    ),
+    ...(args.unitOptions ?? []),
+  ];
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
     ...args.files?.(cloud),

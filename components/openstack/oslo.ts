@@ -51,6 +51,17 @@ export function databaseSection(cloud: Cloud, account: string, name = account): 
   };
 }
 
+/** Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes. */
+export function coordinationSection({ vips }: Cloud, account: string): Section {
+  return {
+    backend_url: url(
+      "mysql",
+      `${account}:${secret(`${account}-db`)}@${vips.internal}`,
+      `/${account}`,
+    ),
+  };
+}
+
 /** Seconds. */
 function cacheTimeout(cloud: Cloud, which: "socket" | "tokenSocket"): number {
   const formerMs = cloud.former["memcached.socketTimeoutMs"];

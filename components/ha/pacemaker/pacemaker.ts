@@ -25,7 +25,7 @@ import {
   topologyXml,
 } from "./devices";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
-import { backendConstraints, backendResources } from "../../openstack/cinder-backends/resource";
+import { singleConstraints, singleResources } from "./single";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -153,8 +153,8 @@ function bootstrapContent(target: Target): StepContent {
       // So that the step runs again, and checks a new device.
       checked: checkedHosts(target).map(({ fencing, name }) => `${name} ${fencing!.address}`),
       options: [...optionList(cloud), ...watchdog],
-      resources: resourcesXml(cloud, peers),
-      constraints: constraintsXml(cloud),
+      resources: resourcesXml(target, peers),
+      constraints: constraintsXml(target),
       "fencing-topology": topologyXml(cloud),
       rsc_defaults: defaultsXml(cloud),
     },
@@ -241,7 +241,8 @@ function clusterOptions(cloud: Cloud): Record<string, string> {
 }
 
 /** The <resources> section of Pacemaker's configuration. */
-function resourcesXml(cloud: Cloud, hosts: readonly Host[]): string {
+function resourcesXml(target: Target, hosts: readonly Host[]): string {
+  const { cloud } = target;
   const timeout = limit(cloud, cloud.pacemaker.systemdSeconds);
   return section("resources", [
     ...devicesXml(cloud, hosts),
@@ -262,7 +263,7 @@ ${primitive(
 )}
   </clone>`,
     galera(cloud),
-    ...backendResources(cloud),
+    ...singleResources(target),
   ]);
 }
 
@@ -388,7 +389,8 @@ function publicVipPrefers(what: string, condition: Attributes): string {
 }
 
 /** The <constraints> section: what keeps resources together, apart and in order. */
-function constraintsXml(cloud: Cloud): string {
+function constraintsXml(target: Target): string {
+  const { cloud } = target;
   const vips = ["internal", "public"];
   return section("constraints", [
     // A host must not be trusted to fence itself.
@@ -397,7 +399,7 @@ function constraintsXml(cloud: Cloud): string {
         `  <rsc_location id="fence-${host.name}-elsewhere" rsc="fence-${host.name}" node="${host.name}" score="-INFINITY"/>`,
     ),
     galeraMembersOnly(cloud),
-    ...backendConstraints(cloud),
+    ...singleConstraints(target),
     ...vips.map(
       (vip) =>
         `  <rsc_colocation id="vip-${vip}-with-haproxy" rsc="vip-${vip}" with-rsc="haproxy-clone" score="INFINITY"/>`,

@@ -4,7 +4,8 @@ import { type Check, withParams } from "../../core/document";
 import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
 import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { daemonUnit } from "../oslo";
-import { hasBackends, READY, UNIT } from "./resource";
+
+const UNIT = "cinder-backends";
 
 const CINDER_CONF = "/etc/cinder/cinder.conf";
 const CONF = "/etc/cinder/backends.conf";
@@ -35,7 +36,8 @@ export const cinderBackends: Service = {
   roles: ["controller", "compute"],
   needsCompute: true,
   rare: true,
-  when: hasBackends,
+  when: ({ volumeBackends }) => volumeBackends.length > 0,
+  single: true,
   mode: "active/passive",
   manager: "Pacemaker",
   why: "most drivers of `volumeBackends` must not run twice",
@@ -64,8 +66,8 @@ export const cinderBackends: Service = {
     start: {
       reads: ["cinder.configure"],
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { attribute: READY, files: FILES, target: TARGET }),
-        script: "cinder-backends/start.sh",
+        ...withParams(check(cloud, host), { files: FILES, target: TARGET }),
+        script: ["pacemaker/single.sh", "cinder-backends/start.sh"],
       }),
     },
   },

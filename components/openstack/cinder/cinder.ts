@@ -1,18 +1,19 @@
-import { lines, secret, uuidFor, type IniSections } from "../../core/render";
+import { lines, uuidFor, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {
   accountSection,
   authtokenSection,
+  callTimeout,
+  coordinationSection,
   databaseSection,
   keyManagerSections,
   rabbitSection,
   serviceUserSection,
   transportUrl,
-  callTimeout,
 } from "../oslo";
-import { url } from "../../core/url";
+
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
@@ -82,10 +83,7 @@ const api = apiService({
       ...callTimeout(cloud),
     },
     ...cephSections(cloud),
-    // Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes.
-    coordination: {
-      backend_url: url("mysql", `cinder:${secret("cinder-db")}@${cloud.vips.internal}`, "/cinder"),
-    },
+    coordination: coordinationSection(cloud, "cinder"),
     database: databaseSection(cloud, "cinder"),
     keystone_authtoken: authtokenSection(cloud, "cinder"),
     nova: { ...accountSection(cloud, "nova"), interface: "internal" },

@@ -19,4 +19,7 @@ export const tempest: Tempest = {
       manage_volume: true,
     },
   },
+  ofCloud: ({ cloud }) => ({
+    "volume-feature-enabled": { backup: cloud.services.includes("cinder-backup") },
+  }),
 };

@@ -73,8 +73,8 @@ export const horizon: Service = {
   check,
   stages: {
     configure: {
-      content: ({ cloud, host }) => ({
-        files: horizonFiles(cloud, host),
+      content: ({ cloud, host, services }) => ({
+        files: horizonFiles(cloud, host, services),
         // Debian's own sites listen everywhere, or on another path.
         directories: { "/etc/apache2/sites-enabled": { purge: true } },
       }),
@@ -86,7 +86,7 @@ export const horizon: Service = {
       content: ({ cloud, host, services }) => ({
         ...withParams(check(cloud, host), {
           files: [
-            ...Object.keys(horizonFiles(cloud, host)),
+            ...Object.keys(horizonFiles(cloud, host, services)),
             ...services.flatMap(({ panels }) => (panels ? `${PANELS}/${panels.file}` : [])),
           ],
         }),
@@ -96,10 +96,14 @@ export const horizon: Service = {
   },
 };
 
-function horizonFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFiles {
+function horizonFiles(
+  cloud: Cloud,
+  host: Pick<Host, "addresses">,
+  services: readonly Service[],
+): ServiceFiles {
   return {
     "/etc/openstack-dashboard/local_settings.d/_9000_openstack_ha.py": {
-      content: settings(cloud),
+      content: settings(cloud, services),
       mode: "0640",
       group: "www-data",
     },
@@ -109,7 +113,7 @@ function horizonFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFiles
 }
 
 /** Django's settings: only what differs from Debian's. */
-function settings(cloud: Cloud): string {
+function settings(cloud: Cloud, services: readonly Service[]): string {
   const timeout = databaseTimeout(cloud);
   const { tls } = cloud;
   return lines(
@@ -122,6 +126,7 @@ function settings(cloud: Cloud): string {
     `OPENSTACK_KEYSTONE_URL = "${keystoneUrl(cloud, "internal")}"`,
     'OPENSTACK_ENDPOINT_TYPE = "internalURL"',
     ...companyLogin(cloud),
+    ...services.flatMap(({ dashboard = [] }) => dashboard),
     // Sessions outlive the controller that began them.
     'SESSION_ENGINE = "django.contrib.sessions.backends.db"',
     "DATABASES = {",

@@ -1,7 +1,9 @@
 import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
 import type { Service } from "../../core/service";
+import { vipUrl } from "../../core/url";
 import { apiService } from "../api";
+import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
 import {
   accountSection,
   authtokenSection,
@@ -58,12 +60,14 @@ export const neutron: Service = apiService({
   options: {
     namespaces: ["neutron", "neutron.ml2", "neutron.ml2.ovn"],
     unlisted: ["nova", "placement"],
+    named: (cloud) => (hasDesignate(cloud) ? ["designate"] : []),
   },
   conf: (cloud, host) => ({
     DEFAULT: {
       bind_host: host.addresses.management,
       core_plugin: "ml2",
       dns_domain: `${cloud.neutron.domain}.`,
+      ...(hasDesignate(cloud) && { external_dns_driver: "designate" }),
       // The upper limit of any network's MTU. ml2_conf.ini has that of each.
       global_physnet_mtu: Math.max(
         ...cloud.physicalNetworks.map(({ mtu }) => mtu),
@@ -77,6 +81,13 @@ export const neutron: Service = apiService({
       transport_url: transportUrl(cloud),
     },
     database: databaseSection(cloud, "neutron"),
+    ...(hasDesignate(cloud) && {
+      designate: {
+        ...accountSection(cloud, "neutron"),
+        allow_reverse_dns_lookup: true,
+        url: vipUrl(cloud, "internal", DESIGNATE_PORT, "/v2"),
+      },
+    }),
     keystone_authtoken: authtokenSection(cloud, "neutron"),
     nova: { ...accountSection(cloud, "nova"), endpoint_type: "internal" },
     oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },

@@ -91,9 +91,15 @@ export const startWithCeph = (cloud: Cloud, pool: keyof Cluster["pools"]): strin
 /** The key file of one of the store's users, for the account that reads it. */
 export function keyringFile(cloud: Cloud, of: keyof Cluster["users"], group: string): ServiceFiles {
   if (!cloud.ceph.enabled) return {};
-  const user = clusterOf(cloud).users[of];
+  return keyOf(clusterOf(cloud).users[of], group, of);
+}
+
+export const keyringPath = (user: string): string => `/etc/ceph/ceph.client.${user}.keyring`;
+
+/** The same for any user, whose key is the secret `ceph-OF`. */
+export function keyOf(user: string, group: string, of = user): ServiceFiles {
   return {
-    [`/etc/ceph/ceph.client.${user}.keyring`]: {
+    [keyringPath(user)]: {
       content: { [`client.${user}`]: { key: secret(`ceph-${of}`) } },
       mode: "0640",
       group,
@@ -102,7 +108,7 @@ export function keyringFile(cloud: Cloud, of: keyof Cluster["users"], group: str
 }
 
 /** ceph.conf: the same on every host. What is not here is as Ceph has it. */
-function cephConf(cloud: Cloud): IniSections {
+export function cephConf(cloud: Cloud): IniSections {
   const { ceph, networks } = cloud;
   if (ceph.external)
     return { global: { fsid: ceph.external.fsid, mon_host: ceph.external.monitors.join() } };

@@ -32,8 +32,9 @@ ready() { ceph quorum_status --format json | jq -e --arg host "$STEP_HOST" '.quo
 
 pool() {
   local name=$1
-  ceph osd pool create "$name" "$(param pg_num_min)" "$(param pg_num_min)" replicated >/dev/null
-  ceph osd pool application enable "$name" rbd >/dev/null
+  # The gateway's .rgw.root has a name that Ceph reserves.
+  ceph osd pool create "$name" "$(param pg_num_min)" "$(param pg_num_min)" replicated --yes-i-really-mean-it >/dev/null
+  ceph osd pool application enable "$name" "$2" >/dev/null
 }
 
 # user_is NAME: with the planned key and capabilities.
@@ -87,7 +88,8 @@ fi
 mapfile -t pools < <(param pools)
 for name in "${pools[@]}"; do
   present=$(ceph osd pool ls detail --format json | jq -c --arg name "$name" '.[] | select(.pool_name == $name)')
-  [[ -n $present && $(jq '.application_metadata | has("rbd")' <<<"$present") == true ]] || change "pool $name" pool "$name"
+  use=$(param applications | awk -v name="$name" '$1 == name { print $2 }')
+  [[ -n $present && $(jq '.application_metadata != {}' <<<"$present") == true ]] || change "pool $name" pool "$name" "${use:-rbd}"
   # Ceph refuses a minimum above the present number.
   groups=$(ceph osd pool get "$name" pg_num 2>/dev/null | cut -d' ' -f2) || groups=
   ((${groups:-0} >= $(param pg_num_min))) ||

@@ -88,15 +88,15 @@ export const ceph: Service = {
   stages: {
     configure: {
       after: ["ceph-client.configure"],
-      content: ({ cloud, host }) => ({
-        files: { ...cephFiles(cloud, host), ...scriptFiles(), ...diskFiles(host) },
+      content: ({ cloud, host, services }) => ({
+        files: { ...cephFiles(cloud, host, services), ...scriptFiles(), ...diskFiles(host) },
       }),
     },
     bootstrap: {
       // A monitor waits for a majority of them.
       afterAll: ["ceph.configure"],
       reads: ["ceph-client.configure"],
-      content: ({ cloud, host }) => ({
+      content: ({ cloud, host, services }) => ({
         params: {
           ...sharedParams(cloud, host),
           failure_domain: cloud.ceph.failureDomain,
@@ -107,12 +107,16 @@ export const ceph: Service = {
           min_size: cloud.ceph.minReplicas,
           monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
           pg_num_min: cloud.ceph.placementGroups,
-          pools: poolClasses(cloud).map(([pool]) => pool),
+          pools: poolClasses(cloud, services).map(([pool]) => pool),
+          // That of all other pools is rbd.
+          applications: services.flatMap(
+            ({ inCeph }) => inCeph?.pools.map((pool) => `${pool} ${inCeph.application}`) ?? [],
+          ),
           size: cloud.ceph.replicas,
-          users: Object.keys(capabilities(cloud)),
+          users: Object.keys(users(cloud, services)),
         },
         // Ceph gets a rotated key under its new version.
-        secrets: Object.keys(capabilities(cloud)).map((user) => `ceph-${user}`),
+        secrets: Object.keys(users(cloud, services)).map((user) => `ceph-${user}`),
         script: "ceph/bootstrap.sh",
         // A monitor whose configuration changed restarts when the others are healthy, as in a start step.
         timeout: TURN_SECONDS,
@@ -135,9 +139,11 @@ export const ceph: Service = {
     // A rule for a device class needs the OSDs of all hosts.
     verify: {
       afterAll: ["ceph.start"],
-      content: ({ cloud, host }) => ({
+      content: ({ cloud, host, services }) => ({
         params: {
-          classes: cloud.ceph.deviceClass ? poolClasses(cloud).map((each) => each.join(" ")) : [],
+          classes: cloud.ceph.deviceClass
+            ? poolClasses(cloud, services).map((each) => each.join(" "))
+            : [],
           failure_domain: cloud.ceph.failureDomain,
           leads: leader(cloud) === host.name,
           purged: poolClasses(cloud)
@@ -156,9 +162,26 @@ function leader({ hosts }: Cloud): string {
   return storingHosts(hosts).find(({ state }) => state !== "absent")!.name;
 }
 
-function poolClasses(cloud: Cloud): [pool: string, deviceClass: string | undefined][] {
+/** What each of Ceph's users may do. */
+function users(
+  cloud: Cloud,
+  services: readonly Service[],
+): Record<string, Readonly<Record<string, string>>> {
+  const more = services.flatMap(({ inCeph, name }) =>
+    inCeph ? [[name, inCeph.capabilities] as const] : [],
+  );
+  return { ...capabilities(cloud), ...Object.fromEntries(more) };
+}
+
+function poolClasses(
+  cloud: Cloud,
+  services: readonly Service[] = [],
+): [pool: string, deviceClass: string | undefined][] {
   const { pools, tiers } = clusterOf(cloud);
-  const usual = Object.values(pools).map((pool) => ({ pool, deviceClass: cloud.ceph.deviceClass }));
+  const usual = [
+    ...Object.values(pools),
+    ...services.flatMap(({ inCeph }) => inCeph?.pools ?? []),
+  ].map((pool) => ({ pool, deviceClass: cloud.ceph.deviceClass }));
   return [...usual, ...tiers].map(({ deviceClass, pool }) => [pool, deviceClass]);
 }
 
@@ -198,7 +221,7 @@ function crushLocation(cloud: Cloud, host: Host): string[] {
   return isSet ? [] : [`Environment=CEPH_ARGS=--crush-location=root=default,host=${host.name}`];
 }
 
-function cephFiles(cloud: Cloud, host: Host): ServiceFiles {
+function cephFiles(cloud: Cloud, host: Host, services: readonly Service[]): ServiceFiles {
   const all = { mds: "allow *", mgr: "allow *", mon: "allow *", osd: "allow *" };
   const administrator = { "client.admin": entity("ceph-admin", all) };
   return {
@@ -232,7 +255,7 @@ function cephFiles(cloud: Cloud, host: Host): ServiceFiles {
         "mon.": entity("ceph-mon", { mon: "allow *" }),
         ...administrator,
         ...Object.fromEntries(
-          Object.entries(capabilities(cloud)).map(([user, caps]) => [
+          Object.entries(users(cloud, services)).map(([user, caps]) => [
             `client.${user}`,
             entity(`ceph-${user}`, caps),
           ]),

@@ -1,0 +1,97 @@
+import { type Service, tcp, udp } from "../../core/service";
+import { apiService } from "../api";
+import {
+  authtokenSection,
+  callTimeout,
+  coordinationSection,
+  databaseSection,
+  rabbitSection,
+  transportUrl,
+} from "../oslo";
+import { CATALOG, DESIGNATE_PORT, MDNS_PORT, poolFile } from "./pool";
+import { tempest } from "./tempest";
+import { lines } from "../../core/render";
+
+const POOL = "/etc/designate/pools.yaml";
+const LOCKS = "/etc/designate/central.env";
+const WITH_LOCKS = "/etc/systemd/system/designate-central.service.d/locks.conf";
+
+const api = apiService({
+  name: "designate",
+  why: "stateless: zones are in the database, and BIND copies them from any controller",
+  whenItDies: "the other controllers take over. BIND keeps answering",
+  health: "/healthcheck",
+  memoryMiB: 500,
+  tempest,
+  packages: [
+    "designate-api",
+    "designate-central",
+    "designate-mdns",
+    "designate-producer",
+    "designate-worker",
+  ],
+  panels: { package: "python3-designate-dashboard", file: "_1721_dns_zones_panel.py" },
+  needs: ["rabbitmq", "bind"],
+  apis: [
+    {
+      port: DESIGNATE_PORT,
+      purpose: "DNS API",
+      endpoint: { type: "dns", description: "OpenStack DNS" },
+      uwsgi: {
+        unit: "designate-api",
+        program: "designate-api-wsgi",
+        preload: ["designate.api.wsgi"],
+        threads: 1,
+      },
+    },
+  ],
+  daemons: ["designate-central", "designate-mdns", "designate-producer", "designate-worker"],
+  restarts: {
+    what: "Designate's workers",
+    notice: "names keep resolving. A change at that moment takes minutes longer",
+    apiCallsMayFail: true,
+  },
+  // Only central gets the locks. Producers would want a group, which MariaDB's driver lacks. Without one, each looks after all zones.
+  files: (cloud) => ({
+    [LOCKS]: {
+      content: lines(
+        `OS_COORDINATION__BACKEND_URL=${String(coordinationSection(cloud, "designate").backend_url)}`,
+      ),
+      mode: "0600",
+    },
+    [WITH_LOCKS]: { content: lines("[Service]", `EnvironmentFile=${LOCKS}`) },
+  }),
+  paths: [LOCKS],
+  schema: ["designate-manage database sync"],
+  options: { namespaces: ["designate.conf"] },
+  conf: (cloud, host) => ({
+    DEFAULT: { host: host.name, transport_url: transportUrl(cloud), ...callTimeout(cloud) },
+
+    keystone_authtoken: authtokenSection(cloud, "designate"),
+    "network_api:neutron": { endpoint_type: "internalURL" },
+    oslo_concurrency: { lock_path: "/var/lib/designate" },
+    oslo_messaging_notifications: { driver: "noop" },
+    oslo_messaging_rabbit: rabbitSection(),
+    oslo_middleware: { enable_proxy_headers_parsing: true },
+    "service:mdns": { listen: `${host.addresses.management}:${MDNS_PORT}` },
+    // A change is done when most name servers have it.
+    "service:worker": { threshold_percentage: 51 },
+    "storage:sqlalchemy": databaseSection(cloud, "designate"),
+  }),
+});
+
+export const designate: Service = {
+  ...api,
+  rare: true,
+  ports: [...api.ports, ...[tcp, udp].map((port) => port(MDNS_PORT, "zones, for BIND"))],
+  stages: {
+    ...api.stages,
+    verify: {
+      content: ({ cloud }) => ({
+        files: { [POOL]: { content: poolFile(cloud) } },
+        params: { pool: POOL, catalog: CATALOG },
+        script: "designate/pool.sh",
+      }),
+    },
+  },
+};

@@ -1,0 +1,86 @@
+import type { Service } from "../../core/service";
+import { hostUrl } from "../../core/url";
+import { FILE_POOLS } from "../../shared/ceph-mds/ceph-mds";
+import { apiService } from "../api";
+import {
+  authtokenSection,
+  callTimeout,
+  databaseSection,
+  keystoneUrl,
+  rabbitSection,
+  transportUrl,
+} from "../oslo";
+import { tempest } from "./tempest";
+
+const PORT = 8786;
+/** Of the backend and of its share type. */
+export const BACKEND = "cephfs";
+
+const api = apiService({
+  name: "manila",
+  why: "API and scheduler are stateless",
+  whenItDies: "the other controllers take over. Mounted shares keep working",
+  health: "/healthcheck",
+  memoryMiB: 350,
+  tempest,
+  packages: ["manila-api", "manila-scheduler"],
+  panels: { package: "python3-manila-ui", file: "_80_manila_project_add_share_panel_group.py" },
+  needs: ["rabbitmq"],
+  apis: [
+    {
+      port: PORT,
+      purpose: "Shared File Systems API",
+      endpoint: { type: "sharev2", description: "OpenStack Shared File Systems", path: "/v2" },
+      uwsgi: { unit: "manila-api", program: "manila-wsgi", preload: ["manila.wsgi.wsgi"] },
+    },
+  ],
+  daemons: ["manila-scheduler"],
+  restarts: {
+    what: "Manila's scheduler",
+    notice: "a share that is created at that moment may end in an error",
+    apiCallsMayFail: true,
+  },
+  schema: ["manila-manage db sync"],
+  options: { namespaces: ["manila"] },
+  conf: (cloud, host) => ({
+    DEFAULT: {
+      default_share_type: BACKEND,
+      enabled_share_protocols: "CEPHFS",
+      host: host.name,
+      state_path: "/var/lib/manila",
+      transport_url: transportUrl(cloud),
+      ...callTimeout(cloud),
+    },
+    database: databaseSection(cloud, "manila"),
+    keystone_authtoken: authtokenSection(cloud, "manila"),
+    oslo_concurrency: { lock_path: "/var/lib/manila" },
+    oslo_messaging_notifications: { driver: "noop" },
+    oslo_messaging_rabbit: rabbitSection(),
+    oslo_middleware: { enable_proxy_headers_parsing: true },
+  }),
+});
+
+export const manila: Service = {
+  ...api,
+  rare: true,
+  dashboard: ['OPENSTACK_MANILA_FEATURES = {"enabled_share_protocols": ["CephFS"]}'],
+  inCeph: {
+    application: "cephfs",
+    pools: FILE_POOLS,
+    capabilities: { mon: "allow r", mgr: "allow rw" },
+  },
+  stages: {
+    ...api.stages,
+    verify: {
+      content: ({ cloud, host }) => ({
+        params: {
+          identity: keystoneUrl(cloud, "internal"),
+          name: BACKEND,
+          types: hostUrl(host.addresses.management, PORT, "/v2/types"),
+        },
+        secrets: ["manila"],
+        script: "manila/share-type.sh",
+      }),
+    },
+  },
+};

@@ -1,0 +1,77 @@
+import type { Service } from "../../core/service";
+import { vipUrl } from "../../core/url";
+import { apiService } from "../api";
+import { NEUTRON_PORT } from "../neutron/neutron";
+import {
+  accountSection,
+  authtokenSection,
+  databaseSection,
+  rabbitSection,
+  transportUrl,
+} from "../oslo";
+import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { tempest } from "./tempest";
+
+const api = apiService({
+  name: "octavia",
+  why: "stateless: OVN carries the traffic on each host, and no server balances it",
+  whenItDies: "load balancers keep working. HAProxy uses the other APIs",
+  health: "/healthcheck",
+  memoryMiB: 550,
+  tempest,
+  packages: [
+    "octavia-api",
+    "octavia-driver-agent",
+    "octavia-housekeeping",
+    "python3-ovn-octavia-provider",
+  ],
+  panels: { package: "python3-octavia-dashboard", file: "_1482_project_load_balancer_panel.py" },
+  needs: ["rabbitmq", "ovn", "neutron"],
+  apis: [
+    {
+      port: 9876,
+      purpose: "Load Balancer API",
+      endpoint: { type: "load-balancer", description: "OpenStack Load Balancing" },
+      uwsgi: { unit: "octavia-api", program: "octavia-wsgi", preload: ["octavia.api.app"] },
+    },
+  ],
+  daemons: ["octavia-driver-agent", "octavia-housekeeping"],
+  // All its units share /run/octavia, which has the agent's sockets. systemd would delete it when any of them stops.
+  unitOptions: ["RuntimeDirectoryPreserve=yes"],
+  restarts: {
+    what: "Octavia's agent",
+    notice: "load balancers keep working. A change of one at that moment may fail",
+    apiCallsMayFail: true,
+  },
+  schema: ["octavia-db-manage upgrade head"],
+  options: { namespaces: ["octavia"], unlisted: ["neutron", "ovn", "service_auth"] },
+  conf: (cloud) => ({
+    DEFAULT: { transport_url: transportUrl(cloud) },
+    api_settings: {
+      default_provider_driver: "ovn",
+      enabled_provider_drivers: "ovn:OVN",
+      healthcheck_enabled: true,
+    },
+    controller_worker: { network_driver: "allowed_address_pairs_driver" },
+    database: databaseSection(cloud, "octavia"),
+    driver_agent: { enabled_provider_agents: "ovn" },
+    keystone_authtoken: authtokenSection(cloud, "octavia"),
+    // OVN's provider would take the public endpoint.
+    neutron: {
+      ...accountSection(cloud, "octavia"),
+      endpoint_override: vipUrl(cloud, "internal", NEUTRON_PORT),
+      valid_interfaces: "internal",
+    },
+    oslo_messaging_notifications: { driver: "noop" },
+    oslo_messaging_rabbit: rabbitSection(),
+    oslo_middleware: { enable_proxy_headers_parsing: true },
+    ovn: {
+      ovn_nb_connection: ovnDatabase(cloud, "nb"),
+      ovn_sb_connection: ovnDatabase(cloud, "sb"),
+      ovsdb_probe_interval: ovnProbeMs(cloud),
+    },
+    service_auth: accountSection(cloud, "octavia"),
+  }),
+});
+
+export const octavia: Service = { ...api, rare: true };
