@@ -1,0 +1,96 @@
+import test from "ava";
+import type { Thing } from "../../components/access/openstack";
+import { printed } from "../support/lab";
+import { member, onHost } from "./support/cloud";
+
+const END = "systemctl start openstack-ha-unfinished.service";
+const HOLD = "/run/systemd/system/openstack-ha-unfinished.service.d/hold.conf";
+const DAEMONS = "nova-conductor cinder-scheduler heat-engine";
+
+/** As if a quarter of an hour had passed. */
+const age = (...tables: string[]): Promise<string> =>
+  onHost(
+    "mariadb",
+    tables
+      .map(
+        (table) =>
+          `UPDATE ${table} SET created_at = created_at - INTERVAL 15 MINUTE, updated_at = updated_at - INTERVAL 15 MINUTE;`,
+      )
+      .join(""),
+  );
+
+const waiting = (seconds: number): object => ({
+  heat_template_version: "2021-04-16",
+  resources: {
+    [`wait${seconds}`]: {
+      type: "OS::Heat::TestResource",
+      properties: { action_wait_secs: { create: seconds } },
+    },
+  },
+});
+
+test.serial(
+  "unfinished: status lists lost requests, and they end in errors that their owner can act on",
+  async (t) => {
+    const me = await member();
+    const { api } = me;
+    const { id } = await api.post<Thing>("orchestration", "/stacks", "stack", {
+      stack_name: "slow",
+      template: waiting(3000),
+    });
+    const stack = `/stacks/slow/${id}`;
+    await me.when(
+      "orchestration",
+      `${stack}/resources/wait3000`,
+      "CREATE_IN_PROGRESS",
+      "resource_status",
+    );
+    await age("heat.stack", "heat.event");
+    await onHost(END);
+    t.like(
+      await api.ask("GET", "orchestration", stack),
+      { stack: { stack_status: "CREATE_IN_PROGRESS" } },
+      "its engine lives",
+    );
+
+    t.teardown(() => onHost(`systemctl start ${DAEMONS}`));
+    await onHost(`systemctl kill --signal KILL ${DAEMONS}; systemctl stop ${DAEMONS}`);
+    const image = await api.offered("image", "/v2/images", "images", "test");
+    const flavor = await api.offered("compute", "/flavors", "flavors", "m1.nano");
+    const server = await api.post<Thing>("compute", "/servers", "server", {
+      server: { name: "lost", imageRef: image!.id, flavorRef: flavor!.id, networks: "none" },
+    });
+    const volume = await api.post<Thing>("volumev3", "/volumes", "volume", { volume: { size: 1 } });
+    await onHost(END);
+    t.like(
+      await api.ask("GET", "volumev3", `/volumes/${volume.id}`),
+      { volume: { status: "creating" } },
+      "it is new",
+    );
+    // Until status has seen them.
+    await onHost(
+      `install -D /dev/stdin ${HOLD} && systemctl daemon-reload`,
+      "[Service]\nExecCondition=/bin/false\n",
+    );
+    await age("nova_api.build_requests", "cinder.volumes", "cinder.workers", "heat.service");
+    await onHost(
+      `rabbitmqctl purge_queue conductor && rabbitmqctl purge_queue cinder-scheduler && systemctl start ${DAEMONS}`,
+    );
+    const status = await printed("status --wait 120");
+    for (const each of [id, server.id, volume.id])
+      t.regex(status, new RegExp(`^stuck: \\w+ ${each} `, "m"));
+    await onHost(`rm ${HOLD} && systemctl daemon-reload`);
+
+    await onHost(END);
+    t.regex(
+      JSON.stringify((await me.when("compute", `/servers/${server.id}`, "ERROR")).fault),
+      /request was lost/,
+    );
+    await me.when("volumev3", `/volumes/${volume.id}`, "error");
+    await me.when("orchestration", stack, "CREATE_FAILED", "stack_status");
+    await api.ask("PUT", "orchestration", stack, { template: waiting(0) });
+    await me.when("orchestration", stack, "UPDATE_COMPLETE", "stack_status");
+    await api.removeAll("compute", "/servers", "servers", (each) => each.id === server.id);
+    await api.removeAll("volumev3", "/volumes", "volumes", (each) => each.id === volume.id);
+  },
+);
