@@ -491,6 +491,9 @@ const lab = z
     postSeconds: integer(0, 600, 20).describe(
       "Seconds that a host waits after its BMC switches it on, like a real server's firmware. Default 20.",
     ),
+    uplink: flag(false).describe(
+      "Whether servers (VMs) reach other networks through this machine, by NAT. They also need `neutron.nameservers`. Default false.",
+    ),
     bmcOffset: integer(1, 65534, 100).describe(
       "A host's BMC answers on the host's management address plus this. Default 100.",
     ),
@@ -512,6 +515,14 @@ const firewall = z
       .describe(
         "Who reaches SSH and the internal APIs, besides the hosts. Include the machine that runs Pulumi. Without any, all but the cloud's servers (VMs).",
       )
+      .default([]),
+    shareClients: z
+      .array(addressRange)
+      .meta({
+        description:
+          "Addresses that reach Ceph's ports and no others, to mount Manila's shares. Default none.",
+        examples: [["203.0.113.128/25"]],
+      })
       .default([]),
     trusted: z
       .array(addressRange)

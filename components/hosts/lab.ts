@@ -167,7 +167,12 @@ function machineSpec(cloud: Cloud): object {
 }
 
 function networkSpec(cloud: Cloud): object {
-  return { name: cloud.stack, tag: tag(cloud), networks: { ...networks(cloud), ...wires(cloud) } };
+  return {
+    name: cloud.stack,
+    tag: tag(cloud),
+    networks: { ...networks(cloud), ...wires(cloud) },
+    ...(cloud.lab.uplink && { uplink: true }),
+  };
 }
 
 function diskSpec(cloud: Cloud, { name }: HostConfig): object {
@@ -205,16 +210,18 @@ function imageSpec(
     base: ["iputils-ping", "less", "vim-tiny"],
     runner: { path: RUNNER, install: runnerScript() },
     // Of all that the roles carry, also where a host is drained: an image changes with the packages and nothing else.
-    steps: servicesOf(cloud, { roles: host.roles }).map((entry) => ({
-      name: `${entry.name}-install`,
-      stdin: stepDocument({
-        ...installContent(entry, { services: servicesIn(cloud) }),
-        service: entry.name,
-        stage: "install",
-        host: { name: "image" },
-        secretsFrom,
-      }),
-    })),
+    steps: servicesOf(cloud, { roles: host.roles })
+      .filter(({ packages }) => packages.length > 0)
+      .map((entry) => ({
+        name: `${entry.name}-install`,
+        stdin: stepDocument({
+          ...installContent(entry, { services: servicesIn(cloud) }),
+          service: entry.name,
+          stage: "install",
+          host: { name: "image" },
+          secretsFrom,
+        }),
+      })),
   };
 }
 

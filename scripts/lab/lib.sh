@@ -97,7 +97,7 @@ want_lab() {
 # the machine has none there). Checksum offload is off where Open vSwitch in userspace may take the packets: it
 # forwards the half-made checksums of a veth as they are, and TCP dies while ping works.
 load_lab() {
-  eval "$(jq -r '@sh "TAG=\(.tag) MANAGEMENT=\(.networks.management.cidr) PROVIDER=\(.networks | map_values(select(.provider)) | keys[0] // "external")
+  eval "$(jq -r '@sh "TAG=\(.tag) UPLINK=\(.uplink) MANAGEMENT=\(.networks.management.cidr) PROVIDER=\(.networks | map_values(select(.provider)) | keys[0] // "external")
     PLAN=\([.networks | to_entries[]
     | "\(.key) \(.value.cidr // "-") \(.value.mtu) \(.value.tunnel or .value.provider or (.key | test("^(tunnel|external|prv)")) | not) \(.value.address // "-")"]
     | join("\n"))"' "$LABDIR/lab.json")"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # A lab's network: one namespace with a bridge for each network, and a veth pair ("cable") from the machine into each network on
-# which the machine has an address. Nothing else of the machine's own network is touched.
+# which the machine has an address. Nothing else of the machine's own network is touched, unless the lab has an uplink.
 
 verb_network() {
   need_root
@@ -17,7 +17,7 @@ verb_network() {
   chmod 700 "$LABDIR"
   local did=unchanged spec project=null
   [[ ! -e $LABDIR/lab.json ]] || project=$(jq .project "$LABDIR/lab.json")
-  spec=$(jq -S --argjson old "$project" '{name, tag, networks, project: (.project // $old)} | del(.project | nulls)' <<<"$SPEC")
+  spec=$(jq -S --argjson old "$project" '{name, tag, networks, uplink, project: (.project // $old)} | del((.project, .uplink) | nulls)' <<<"$SPEC")
   if [[ ! -e $LABDIR/lab.json ]]; then
     did=created
   elif [[ $spec != "$(<"$LABDIR/lab.json")" ]]; then
@@ -48,14 +48,14 @@ install_scripts() {
   [[ $HERE != "$LABDIR/bin" ]] || return 0
   mkdir -p "$LABDIR/bin"
   # lab comes last: a BMC may call it at any moment, and it reads the others.
-  for f in lib.sh image.sh mirror.sh mirror.py network.sh power.sh disk.sh host.sh lifecycle.sh runner.sh lab; do
+  for f in lib.sh image.sh mirror.sh mirror.py network.sh uplink.sh power.sh disk.sh host.sh lifecycle.sh runner.sh lab; do
     cmp -s "$HERE/$f" "$LABDIR/bin/$f" || write_file "$LABDIR/bin/$f" 755 <"$HERE/$f"
   done
 }
 
 # network_is_up: cheap, for the way through when there is nothing to do.
 network_is_up() {
-  netns_exists || return 1
+  netns_exists && uplink_is_up || return 1
   local links name cidr mtu offload address here
   links=$(ip -n "$NETNS" -br link)
   here=$(ip -br -4 address)
@@ -81,6 +81,7 @@ network_up() {
     network_bridge "$name" "$cidr" "$mtu"
     network_cable "$name" "${cidr#*/}" "$mtu" "$offload" "$address"
   done <<<"$PLAN"
+  if [[ $UPLINK == true ]]; then uplink_up; else uplink_down; fi
 }
 
 # mac HOST WHAT: locally administered, the same for as long as the names are.
@@ -145,6 +146,7 @@ network_delete() {
 network_down() {
   local link
   cg_end "$(cg_mirror)"
+  uplink_down
   if netns_exists; then
     while read -r link _; do
       link=${link%%@*}
