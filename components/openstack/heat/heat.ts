@@ -14,6 +14,7 @@ import { tempest } from "./tempest";
 import { unfinished } from "./unfinished";
 
 const PORT = 8004;
+const AUTHORITY = "/etc/heat/authority.pem";
 
 const service = apiService({
   name: "heat",
@@ -68,8 +69,10 @@ const service = apiService({
       stack_user_domain_name: "heat",
       transport_url: transportUrl(cloud),
     },
-    clients: { endpoint_type: "internalURL" },
-    // Heat's own requests stay on the internal VIP, so it need not trust the public certificate.
+    clients: { ...(cloud.tls?.authority && { ca_file: AUTHORITY }), endpoint_type: "internalURL" },
+    // Where servers send their signals. Heat itself connects to it for an OS::Heat::Stack.
+    clients_heat: { endpoint_type: "publicURL" },
+
     clients_keystone: { auth_uri: keystoneUrl(cloud, "internal") },
     database: databaseSection(cloud, "heat"),
     keystone_authtoken: authtokenSection(cloud, "heat"),
@@ -77,8 +80,13 @@ const service = apiService({
     oslo_messaging_notifications: { driver: "noop" },
     oslo_messaging_rabbit: rabbitSection(),
     oslo_middleware: { enable_proxy_headers_parsing: true },
-    trustee: accountSection(cloud, "heat"),
+    // A trust is its scope. With a project too, each update of a stack fails.
+    trustee: Object.fromEntries(
+      Object.entries(accountSection(cloud, "heat")).filter(([key]) => !key.startsWith("project_")),
+    ),
   }),
+  files: ({ tls }) => (tls?.authority ? { [AUTHORITY]: { content: tls.authority } } : {}),
+  paths: [AUTHORITY],
   directories: { "/var/lib/heat/tmp": { owner: "heat", group: "heat", mode: "0750" } },
   schema: ["heat-manage db_sync"],
 });
