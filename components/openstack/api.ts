@@ -226,9 +226,10 @@ export function apiService(args: ApiServiceArgs): Service {
               ...params,
               files: Object.keys(files(cloud, host)),
               others: otherControllers(cloud, host).map((address) => urlsAt(address)[0]!),
+              proxied: urlsAt(cloud.vips.internal)[0]!,
             }),
             secrets,
-            script: args.start ? `${name}/start.sh` : "lib/start-units.sh",
+            script: [args.start ? `${name}/start.sh` : "lib/start-units.sh", "lib/await-proxy.sh"],
           };
         },
       },
