@@ -30,10 +30,11 @@ healthy() {
 }
 ready() { ceph quorum_status --format json | jq -e --arg host "$STEP_HOST" '.quorum_names | index($host)' >/dev/null; }
 
+# pool NAME APPLICATION GROUPS
 pool() {
   local name=$1
   # The gateway's .rgw.root has a name that Ceph reserves.
-  ceph osd pool create "$name" "$(param pg_num_min)" "$(param pg_num_min)" replicated --yes-i-really-mean-it >/dev/null
+  ceph osd pool create "$name" "$3" "$3" replicated --yes-i-really-mean-it >/dev/null
   ceph osd pool application enable "$name" "$2" >/dev/null
 }
 
@@ -88,15 +89,16 @@ fi
 mapfile -t pools < <(param pools)
 for name in "${pools[@]}"; do
   present=$(ceph osd pool ls detail --format json | jq -c --arg name "$name" '.[] | select(.pool_name == $name)')
-  use=$(param applications | awk -v name="$name" '$1 == name { print $2 }')
-  [[ -n $present && $(jq '.application_metadata != {}' <<<"$present") == true ]] || change "pool $name" pool "$name" "${use:-rbd}"
+  read -r use least <<<"$(param service_pools | awk -v name="$name" '$1 == name { print $2, $3 }')"
+  least=${least:-$(param pg_num_min)}
+  [[ -n $present && $(jq '.application_metadata != {}' <<<"$present") == true ]] || change "pool $name" pool "$name" "${use:-rbd}" "$least"
   # Ceph refuses a minimum above the present number.
   groups=$(ceph osd pool get "$name" pg_num 2>/dev/null | cut -d' ' -f2) || groups=
-  ((${groups:-0} >= $(param pg_num_min))) ||
-    change "pg_num of pool $name" ceph osd pool set "$name" pg_num "$(param pg_num_min)"
-  for option in size min_size pg_num_min; do
-    [[ $(ceph osd pool get "$name" "$option" 2>/dev/null) == "$option: $(param "$option")" ]] ||
-      change "$option of pool $name" ceph osd pool set "$name" "$option" "$(param "$option")"
+  ((${groups:-0} >= least)) || change "pg_num of pool $name" ceph osd pool set "$name" pg_num "$least"
+  for setting in "size: $(param size)" "min_size: $(param min_size)" "pg_num_min: $least"; do
+    option=${setting%:*}
+    [[ $(ceph osd pool get "$name" "$option" 2>/dev/null) == "$setting" ]] ||
+      change "$option of pool $name" ceph osd pool set "$name" "$option" "${setting#* }"
   done
 done
 if [[ $(param leader) == "$STEP_HOST" ]]; then

@@ -8,7 +8,7 @@ import {
 } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { lines, secret, uuidFor } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import { type InCeph, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
 import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
@@ -108,10 +108,7 @@ export const ceph: Service = {
           monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
           pg_num_min: cloud.ceph.placementGroups,
           pools: poolClasses(cloud, services).map(([pool]) => pool),
-          // That of all other pools is rbd.
-          applications: services.flatMap(
-            ({ inCeph }) => inCeph?.pools.map((pool) => `${pool} ${inCeph.application}`) ?? [],
-          ),
+          service_pools: services.flatMap(({ inCeph }) => (inCeph ? servicePools(inCeph) : [])),
           size: cloud.ceph.replicas,
           users: Object.keys(users(cloud, services)),
         },
@@ -161,6 +158,10 @@ export const ceph: Service = {
 function leader({ hosts }: Cloud): string {
   return storingHosts(hosts).find(({ state }) => state !== "absent")!.name;
 }
+
+/** With application and fewest placement groups. They are many, and an OSD takes only 250 groups. CephFS itself sets 16. */
+const servicePools = ({ application, pools }: InCeph): string[] =>
+  pools.map((pool) => `${pool} ${application} ${application === "cephfs" ? 16 : 8}`);
 
 /** What each of Ceph's users may do. */
 function users(

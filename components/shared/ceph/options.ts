@@ -91,7 +91,7 @@ const ceph = z
       .default("host"),
     placementGroups: integer(1, 4096)
       .describe(
-        "Fewest placement groups of each of the three pools, a power of two. Ceph adds more as the pools fill. Default 16.",
+        "Fewest placement groups of each pool of images, servers and volumes, a power of two. Ceph adds more as the pools fill. Default 16.",
       )
       .refine((count) => count === powerOfTwo(count), {
         error: ({ input }) =>

@@ -5,6 +5,7 @@ schedule() { timeout 30 rbd trash purge schedule "$@" </dev/null; }
 
 # purge_trash POOL: a schedule that an operator has chosen stays.
 purge_trash() {
-  wait_for 180 "an answer of Ceph's manager" schedule list --pool "$1"
+  # Without --recursive, an empty list is an error.
+  wait_for 180 "an answer of Ceph's manager" schedule list --recursive --pool "$1"
   [[ -n $(schedule list --pool "$1") ]] || change "schedule for the trash of $1" schedule add --pool "$1" 10m
 }
