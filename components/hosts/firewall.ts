@@ -104,7 +104,7 @@ function to(ports: readonly Port[]): string[] {
 /** Each port of the cloud is open to its peers, on whichever interface they arrive. Other ports are closed only to servers (VMs). */
 function peersChain(target: Target): string[] {
   const { cloud, host, services } = target;
-  const { operators, trusted } = cloud.firewall;
+  const { operators, shareClients, trusted } = cloud.firewall;
   const own = services.filter((each) => runsOn({ roles: host.roles }, each));
   const ports: Port[] = [
     ...own.flatMap((each) => each.ports).filter(({ listens }) => listens !== false),
@@ -133,6 +133,9 @@ function peersChain(target: Target): string[] {
       `${port} drop`,
     ]),
     ...from(hostPeers(cloud), "accept"),
+    ...to(own.find(({ name }) => name === "ceph")?.ports ?? []).flatMap((port) =>
+      from(shareClients, `${port} accept`),
+    ),
     // A wide range must not open ports for servers. One that names only servers does.
     ...from(named(trusted, tenants), "accept"),
     ...forOperators.flatMap((port) => from(named(operators, tenants), `${port} accept`)),
