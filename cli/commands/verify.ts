@@ -12,8 +12,8 @@ import { cloudFolder, scriptPath } from "../../components/core/paths";
 import { stackOutputs } from "../project/state";
 import { cleanUp } from "../operations/tempest-cleanup";
 
-/** Tempest's own environment "full", without object storage. */
-const FULL = "^(?!tempest\\.api\\.object_storage)(?!.*\\[.*\\bslow\\b.*\\])";
+/** Tempest's own environment "full". */
+const FULL = "^(?!.*\\[.*\\bslow\\b.*\\])";
 
 const FILES = scriptPath("tempest");
 const EXCLUDE = path.join(FILES, "exclude.txt");

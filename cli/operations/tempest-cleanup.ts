@@ -1,4 +1,4 @@
-import { type OpenStack, ownerOf, type Thing } from "../../components/access/openstack";
+import { ignoring, type OpenStack, ownerOf, type Thing } from "../../components/access/openstack";
 
 /** `tempest cleanup --prefix` is no help here: it deletes networks, routers and images of any project by their names. */
 
@@ -50,6 +50,14 @@ async function removeOwned(api: OpenStack, isOfTests: (thing: Thing) => boolean)
     isOfTests,
     "?all_projects=1",
   );
+  if (api.offers("load-balancer")) {
+    // Their ports would keep the networks.
+    const path = "/v2/lbaas/loadbalancers";
+    for (const { id } of (await api.get<Thing[]>("load-balancer", path, "loadbalancers")).filter(
+      isOfTests,
+    ))
+      await api.remove("load-balancer", `${path}/${id}?cascade=true`);
+  }
   if (api.offers("volumev3")) {
     await api.removeAll("volumev3", "/snapshots", "snapshots", isOfTests, all);
     await api.removeAll("volumev3", "/volumes", "volumes", isOfTests, all);
@@ -58,6 +66,11 @@ async function removeOwned(api: OpenStack, isOfTests: (thing: Thing) => boolean)
   await api.removeAll("network", "/v2.0/floatingips", "floatingips", isOfTests);
   const routers = await api.get<Thing[]>("network", "/v2.0/routers", "routers");
   for (const { id } of routers.filter(isOfTests)) await detach(api, id);
+  // A cloud of an earlier version has none.
+  await ignoring(404, async () => {
+    await api.ask("GET", "network", "/v2.0/extensions/trunk");
+    await api.removeAll("network", "/v2.0/trunks", "trunks", isOfTests);
+  });
   for (const kind of ["routers", "ports", "networks", "subnets", "subnetpools", "security_groups"])
     await api.removeAll("network", `/v2.0/${kind.replace("_", "-")}`, kind, isOfTests);
 }

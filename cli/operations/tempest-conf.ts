@@ -31,7 +31,7 @@ export async function tempestConf(
     service_available: Object.fromEntries(
       SERVICES.filter(
         ({ layer, frontends }) => layer === "openstack" && frontends?.[0]?.vips.length,
-      ).map((each) => [each.name, present.has(each.name)]),
+      ).map((each) => [each.tempest?.name ?? each.name, present.has(each.name)]),
     ),
   };
   const parts = [sections];
@@ -52,10 +52,7 @@ function text(sections: IniSections): string {
 
 function tested(cloud: Cloud, outputs: Pick<Outputs, "adminPassword" | "authUrl">): Tested {
   let api: Promise<OpenStack> | undefined;
-  const list: Tested["list"] = async (type, path, kind) => {
-    api ??= OpenStack.admin(outputs);
-    return (await api).get(type, path, kind);
-  };
+
   const idOf: Tested["idOf"] = async (type, path, kind, name) => {
     api ??= OpenStack.admin(outputs);
     const match = await (await api).offered(type, path, kind, name);
@@ -64,5 +61,5 @@ function tested(cloud: Cloud, outputs: Pick<Outputs, "adminPassword" | "authUrl"
       `expected ${name} among the cloud's ${kind}, got none. Fix: add it to openstack-ha:content, then run ./cloud up`,
     );
   };
-  return { cloud, authUrl: outputs.authUrl, list, idOf };
+  return { cloud, authUrl: outputs.authUrl, idOf };
 }

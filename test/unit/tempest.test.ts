@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Cloud } from "../../components/config";
-import { optionalServices } from "../../components/config/secret-names";
+
 import { tempestConf } from "../../cli/operations/tempest-conf";
 import { exclusions, listTests, selection, summary } from "../../cli/commands/verify";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
@@ -34,7 +34,6 @@ const answers: Record<string, unknown> = {
     ],
   },
   "/network/v2.0/networks?router:external=true": { networks: [{ id: "net", name: "external" }] },
-  "/network/v2.0/extensions": { extensions: [{ alias: "router" }, { alias: "quotas" }] },
 };
 
 /** tempest.conf of a cloud whose APIs answer so. */
@@ -78,7 +77,12 @@ placement = true
 nova = true
 neutron = true
 cinder = true
-${optionalServices.map((name) => `${name} = false`).join("\n")}
+barbican = false
+heat = false
+swift = false
+load_balancer = false
+designate = false
+manila = false
 horizon = true
 
 [compute]
@@ -89,7 +93,6 @@ min_compute_nodes = 2
 
 [compute-feature-enabled]
 attach_encrypted_volume = false
-resize = true
 
 [network]
 floating_network_name = external
@@ -97,7 +100,9 @@ public_network_id = net
 
 [network-feature-enabled]
 floating_ips = true
-api_extensions = router,quotas
+
+[volume-feature-enabled]
+backup = false
 
 [dashboard]
 dashboard_url = http://10.77.3.10/horizon/
@@ -128,7 +133,7 @@ test("the command line selects tests", (t) => {
   const full = new RegExp(selection(undefined, true)[1]!);
   t.regex("tempest.scenario.test_a.A.test_b[compute,id-1,network]", full);
   t.notRegex("tempest.scenario.test_a.A.test_b[compute,id-1,slow]", full);
-  t.notRegex("tempest.api.object_storage.test_a.A.test_b[id-1]", full);
+  t.regex("tempest.api.object_storage.test_a.A.test_b[id-1]", full);
 });
 
 test("each excluded test has a reason", (t) => {

@@ -13,7 +13,6 @@ export const tempest: Tempest = {
       max_microversion: "latest",
     },
     "volume-feature-enabled": {
-      backup: false,
       extend_attached_volume: true,
       manage_snapshot: true,
       manage_volume: true,

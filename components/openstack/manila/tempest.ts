@@ -7,6 +7,7 @@ export const tempest: Tempest = {
       capability_storage_protocol: "CEPHFS",
       capability_snapshot_support: true,
       capability_create_share_from_snapshot_support: true,
+
       default_share_type_name: "cephfs",
       enable_cephx_rules_for_protocols: "cephfs",
       enable_ip_rules_for_protocols: "",

@@ -1,5 +1,6 @@
 import type { Tempest } from "../../core/tempest";
 import { floatingNetwork } from "../../config/providers";
+import { EXTENSIONS } from "./extensions";
 
 export const tempest: Tempest = {
   common: {
@@ -8,20 +9,20 @@ export const tempest: Tempest = {
       build_timeout: 600,
     },
     "network-feature-enabled": {
+      api_extensions: EXTENSIONS.join(),
       ipv6_subnet_attributes: true,
       port_security: true,
     },
   },
-  async ofCloud({ cloud, idOf, list }) {
+  async ofCloud({ cloud, idOf }) {
     const name = floatingNetwork(cloud);
     const external =
       name && (await idOf("network", "/v2.0/networks?router:external=true", "networks", name));
-    const extensions = await list<{ alias: string }>("network", "/v2.0/extensions", "extensions");
+
     return {
       network: { floating_network_name: name ?? "", public_network_id: external ?? "" },
       "network-feature-enabled": {
         floating_ips: name !== undefined,
-        api_extensions: extensions.map(({ alias }) => alias).join(),
       },
     };
   },

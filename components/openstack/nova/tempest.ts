@@ -16,6 +16,7 @@ export const tempest: Tempest = {
     },
     "compute-feature-enabled": {
       hostname_fqdn_sanitization: true,
+      resize: true,
       shelve_migrate: true,
       stable_rescue: true,
       vnc_console: true,
@@ -33,7 +34,6 @@ export const tempest: Tempest = {
       },
       "compute-feature-enabled": {
         attach_encrypted_volume: cloud.services.includes("barbican"),
-        resize: true,
       },
     };
   },

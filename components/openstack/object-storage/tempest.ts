@@ -1,6 +1,7 @@
 import type { Tempest } from "../../core/tempest";
 
 export const tempest: Tempest = {
+  name: "swift",
   common: {
     "object-storage-feature-enabled": {
       container_sync: false,
@@ -8,5 +9,4 @@ export const tempest: Tempest = {
         "account_quotas,bulk_delete,container_quotas,formpost,slo,staticweb,tempurl",
     },
   },
-  ofCloud: () => ({ service_available: { swift: true } }),
 };

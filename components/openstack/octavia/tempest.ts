@@ -1,6 +1,7 @@
 import type { Tempest } from "../../core/tempest";
 
 export const tempest: Tempest = {
+  name: "load_balancer",
   common: {
     load_balancer: {
       provider: "ovn",
@@ -19,7 +20,5 @@ export const tempest: Tempest = {
       session_persistence_enabled: false,
       terminated_tls_enabled: false,
     },
-    service_available: { load_balancer: false },
   },
-  ofCloud: () => ({ service_available: { load_balancer: true } }),
 };
