@@ -13,6 +13,7 @@ config:
     # This machine is the router: floating addresses are reached from it.
     external: {cidr: 10.77.3.0/24, gateway: 10.77.3.1}
   openstack-ha:vips: {internal: 10.77.0.10, public: 10.77.3.10}
+  openstack-ha:content: {debianImage: true}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:
     - {name: ctl1, roles: [controller, network, storage], id: 11, failureDomain: rack1}

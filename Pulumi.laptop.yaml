@@ -11,5 +11,6 @@ config:
     # This machine is the router: floating addresses are reached from it.
     external: {cidr: 10.78.3.0/24, gateway: 10.78.3.1}
   openstack-ha:vips: {internal: 10.78.0.10, public: 10.78.3.10}
+  openstack-ha:content: {debianImage: true}
   openstack-ha:hosts:
     - {name: one, roles: [controller, compute, network, storage], id: 11}

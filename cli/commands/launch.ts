@@ -33,9 +33,9 @@ export async function run(stack: string, options: Options, name: string): Promis
   const image = options.image ?? usualImage(cloud, options.flavor);
   await servers.useImage(image);
   servers.user = options.user ?? servers.user;
-  if (image === TEST_IMAGE)
+  if (image === TEST_IMAGE && options.image === undefined)
     console.error(
-      `warning: the image test runs in memory, so ${name} loses its files at a reboot. Fix: set content.debianImage, or add --image`,
+      `warning: the image test runs in memory, so ${name} loses its files at a reboot. Fix: ${cloud.content.debianImage ? "choose a larger flavor" : "set content.debianImage"}, or add --image`,
     );
   await servers.prepare();
   const server = await servers.bootNamed(name, options.flavor);
@@ -50,7 +50,8 @@ export async function run(stack: string, options: Options, name: string): Promis
 function usualImage({ content }: Cloud, flavor: string): string {
   const isSmall = content.flavors.some(
     ({ diskGiB, name, ramMiB }) =>
-      name === flavor && (diskGiB < DEBIAN_NEEDS.minDiskGb || ramMiB < DEBIAN_NEEDS.minRamMb),
+      name === flavor &&
+      ((diskGiB || Infinity) < DEBIAN_NEEDS.minDiskGb || ramMiB < DEBIAN_NEEDS.minRamMb),
   );
   return content.debianImage && !isSmall ? DEBIAN_IMAGE : TEST_IMAGE;
 }

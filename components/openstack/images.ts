@@ -112,7 +112,8 @@ function debianImage(content: Cloud["content"]): Recipe {
       ...DEBIAN_NEEDS,
       properties: {
         ...scsProperties(content, DEBIAN_IMAGE),
-        image_build_date: built,
+        // A preview can't know it.
+        ...(content.presets.includes("scs") && { image_build_date: built }),
         image_original_user: "debian",
         os_distro: "debian",
         os_version: "13",

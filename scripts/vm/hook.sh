@@ -20,6 +20,8 @@ case $1 in
     # shellcheck disable=SC2086 # A list of names.
     chroot "$root" grub-mkimage -O i386-pc -c /boot/grub/early.cfg -p /boot/grub -o /boot/grub/core.img $GRUB_MODULES
     if [ "$USE" = server ]; then
+      # Every user can read this image, and the machine's mirror may need a password.
+      sed -i 's,://[^/ ]*@,://,' "$root/etc/apt/sources.list"
       echo 'datasource_list: [ConfigDrive, OpenStack, None]' >"$root/etc/cloud/cloud.cfg.d/90_openstack-ha.cfg"
     else
       # Updates are the operator's, not a timer's that holds dpkg's lock while a step wants it.

@@ -17,7 +17,6 @@ import { scriptFile } from "../../components/core/document";
 import type { Frontend } from "../../components/core/service";
 import { servicesIn, servicesOf } from "../../components/services";
 import type { HostConfig } from "../../components/config";
-import { optionalServices } from "../../components/config/secret-names";
 import { plainSecrets } from "../../components/secrets";
 import { committed, Scratch } from "./support/scratch";
 import { Guests } from "../../components/access/guests";
@@ -260,7 +259,7 @@ test.serial("Tempest's tests pass, through the public VIP", (t) => {
 if (release) {
   test.serial("optional services are added to a running cloud", async (t) => {
     t.timeout(20 * 60_000);
-    for (const [i, name] of optionalServices.entries())
+    for (const [i, name] of ["barbican", "heat"].entries())
       await scratch.pulumi("config", "set", "--path", `openstack-ha:services[${i}]`, name);
     t.is(await scratch.cloud("up", "--skip-first-server"), 0);
     lab = openLab(scratch.stack);

@@ -97,7 +97,10 @@ export async function visit(plan: Visit): Promise<void> {
   }
 }
 
-async function logIn(page: Page, { url, user, password, domain }: Visit): Promise<void> {
+export async function logIn(
+  page: Page,
+  { url, user, password, domain }: Omit<Visit, "instance" | "pictures">,
+): Promise<void> {
   await open(page, new URL("auth/login/", url));
   await expect(page, "#id_username", "a login form");
   // Asked for where there are several domains.

@@ -12,7 +12,8 @@ const KEEP = process.env.KEEP_LAB === "1";
 /** The file of a committed stack without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
 export function committed(prefix: string, stack = "dev", ownPrefix = "10.77."): string {
   const text = fs.readFileSync(path.join(ROOT, `Pulumi.${stack}.yaml`), "utf8");
-  return withoutSecrets(text.replaceAll(ownPrefix, prefix));
+  // The Debian image takes minutes to build and to boot. The suite tenants has it.
+  return withoutSecrets(text.replaceAll(ownPrefix, prefix).replace(/.*debianImage.*\n/, ""));
 }
 
 /**
