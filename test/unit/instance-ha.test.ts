@@ -328,6 +328,7 @@ test("the log names each server that stays, and none holds up the host's power",
     rebuilt: { task_state: "rebuilding" },
     rescued: { vm_state: "rescued" },
     resized: { vm_state: "resized" },
+    tpm: { extra_specs: { "hw:tpm_version": "2.0" } },
   };
   const cloud = await afterDeath(t, details);
   t.deepEqual(cloud.said.match(/\w+(?= stays: )/g), Object.keys(details));

@@ -152,6 +152,8 @@ class Nova:
             return "it has HA_Enabled=False"
         if server.vm_state not in ("active", "stopped", "error"):
             return f"Nova evacuates no server that is {server.vm_state}"
+        if "hw:tpm_version" in (server.flavor.extra_specs or {}):
+            return "Nova evacuates no server with a TPM"
         if server.task_state in ("deleting", "soft-deleting"):
             return "it is being deleted"
         if not only_volumes(server) and not (disks[host].startswith("rbd:") and list(disks.values()).count(disks[host]) > 1):

@@ -26,7 +26,7 @@ DETAILS = loads(pathlib.Path(FOLDER, "details").read_text(encoding="utf-8"))
 def described(server, task):
     usual = {"metadata": {}, "vm_state": "active", "task_state": task, "power_state": 1, "image": {"id": "debian"}, "ephemeral": 0}
     found = types.SimpleNamespace(id=server, **{**usual, **DETAILS.get(server, {})})
-    found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral)
+    found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral, extra_specs=getattr(found, "extra_specs", {}))
     return found
 
 
