@@ -23,6 +23,12 @@ def in_any_cell(admin: Any, uuid: str) -> tuple[Any, Any]:
     return None, None
 
 
+def mappings(admin: Any, request: Any) -> list[Any]:
+    """Copy a request's disks: Nova saves only the fields that were set since it loaded them."""
+    fields = [{name: getattr(each, name) for name in each.fields if name in each} for each in request.block_device_mappings]
+    return [objects.BlockDeviceMapping(admin, **each) for each in fields]
+
+
 def fail(conductor: Any, admin: Any, uuid: str) -> None:
     try:
         request = objects.BuildRequest.get_by_instance_uuid(admin, uuid)
@@ -33,9 +39,11 @@ def fail(conductor: Any, admin: Any, uuid: str) -> None:
         if request is not None:
             conductor.report_client.delete_allocation_for_instance(admin, uuid, force=True)
             # With the mappings, deleting the server frees the volumes that it has reserved.
-            conductor._bury_in_cell0(admin, None, LOST, [request], block_device_mapping=request.block_device_mappings, tags=request.tags)
+            conductor._bury_in_cell0(admin, None, LOST, [request], block_device_mapping=mappings(admin, request))
         return
     if request is not None:
+        if not server.get_bdms():
+            conductor._create_block_device_mapping(cell, server.flavor, uuid, mappings(admin, request))
         conductor._map_instance_to_cell(admin, server, cell)
         request.destroy()
     if server.vm_state == "building":
@@ -48,5 +56,11 @@ def fail(conductor: Any, admin: Any, uuid: str) -> None:
 if __name__ == "__main__":
     config.parse_args(sys.argv, default_config_files=["/etc/nova/nova.conf"])
     tasks = manager.ComputeTaskManager()
+    errors = []
     for line in sys.stdin:
-        fail(tasks, context.get_admin_context(), line.strip())
+        try:
+            fail(tasks, context.get_admin_context(), line.strip())
+        except Exception as error:
+            errors.append(error)
+    if errors:
+        raise errors[0]

@@ -17,7 +17,7 @@ export const unfinished: Service = {
   needsCompute: true,
   mode: "active/active",
   manager: "systemd",
-  why: "gives an error to servers, volumes and stacks whose request was lost. The controller with the internal VIP does it",
+  why: "gives an error to servers, volumes, stacks, load balancers and shares whose request was lost. The controller with the internal VIP does it",
   whenItDies: "the next controller with the VIP continues",
   health: "its timer runs",
   memoryMiB: 0,
@@ -30,7 +30,13 @@ export const unfinished: Service = {
   stages: {
     // Its queries need their tables.
     configure: {
-      afterAll: ["nova.bootstrap", "cinder.bootstrap", "heat.bootstrap"],
+      afterAll: [
+        "nova.bootstrap",
+        "cinder.bootstrap",
+        "heat.bootstrap",
+        "octavia.bootstrap",
+        "manila.bootstrap",
+      ],
       content: (target) => ({ files: files(target), directories: { [FOLDER]: { purge: true } } }),
     },
     start: {
