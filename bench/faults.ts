@@ -27,6 +27,7 @@ import {
   vipHolder,
   worstGap,
 } from "../test/support/lab";
+import { Creations } from "./creations";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 import { ROOT } from "../components/core/paths";
 
@@ -67,6 +68,8 @@ interface Fault {
   readonly isHardware?: boolean;
   /** One more client creates and deletes networks. It costs too much CPU time to run during every fault. */
   readonly withNetworkClient?: boolean;
+  /** Likewise, one that creates servers and volumes. */
+  readonly withCreations?: boolean;
 }
 
 const FENCED = "fencing restarts the host";
@@ -220,6 +223,11 @@ async function faults(lab: Lab): Promise<Fault[]> {
       inject: () => Promise.resolve(),
     },
     powerLoss("vip", FENCED),
+    {
+      ...powerLoss("vip", FENCED),
+      name: "a controller loses power while servers and volumes are created",
+      withCreations: true,
+    },
     { ...powerLoss("gateway", FENCED), name: "the active gateway loses power" },
     {
       ...powerLoss(usedOn("ovn-ovsdb-server-nb"), FENCED),
@@ -452,7 +460,7 @@ async function main(): Promise<void> {
         while (rounds.length < Number(option("rounds", "1"))) {
           await moveTo(hit!, lab, servers, pinged);
           await untilCalm();
-          const round = await measure(lab, fault, pinged, writes);
+          const round = await measure(lab, fault, servers, pinged, writes);
           rounds.push(round);
           console.error(
             `  round ${rounds.length} on ${round.host}: ${summary(fault, [round]).slice(1).join(" | ")}`,
@@ -545,6 +553,7 @@ async function messages(lab: Lab, window: number): Promise<{ gap: number; lost: 
 async function measure(
   lab: Lab,
   fault: Fault,
+  servers: Guests,
   server: Guest,
   volume: VolumeClient,
 ): Promise<Round> {
@@ -555,6 +564,10 @@ async function measure(
   const { clients, writes } = await failoverClients(lab, fault);
   const pings = new Pinger(server.floating);
   await volume.longestGap();
+  const creations = fault.withCreations
+    ? new Creations(await OpenStack.admin(lab.outputs), servers)
+    : undefined;
+  await creations?.start();
   for (const client of [...clients.values(), pings]) client.start();
   const sent = messages(lab, WARM_UP_SECONDS + window);
   // Until it is awaited below.
@@ -572,7 +585,7 @@ async function measure(
   const { gap, lost } = await sent;
   const worst = worstGap(clients, event, until);
   const [of, time] = gap > worst[1] ? ["messages", gap] : worst;
-  let by = fault.heals;
+  let by = [fault.heals, await creations?.result()].filter(Boolean).join(". ");
   await healed(lab, host, pings, HEALTHY_SECONDS).catch(async (error: unknown) => {
     if (fault.undo && !fault.isHardware) {
       by = `**a person**: ${String(error)}`;

@@ -185,28 +185,30 @@ export class Guests {
 
   /** A server in any network, without a floating address. Its id, as soon as it runs. */
   async create(name: string, size: string, network: string, host?: string): Promise<string> {
+    const server = { ...(await this.request(name, size, network)), ...(host ? { host } : {}) };
+    const { id } = await this.api.post<Named>(COMPUTE, "/servers", "server", { server });
+    await this.isActive(id);
+    return id;
+  }
+
+  /** What Nova needs to create a server. */
+  async request(name: string, size = SMALLEST, network = this.network): Promise<Json> {
     const { api } = this;
     const image = await this.findImage();
     const flavors = await api.get<Named[]>(COMPUTE, "/flavors", "flavors");
     const flavor = flavors.find((each) => each.name === size);
-
     if (!flavor)
       throw new Error(
         `expected the flavor ${size}, got ${flavors.map((each) => each.name).join(", ")}. Fix: choose one of these, or add it to content.flavors`,
       );
-    const server = await api.post<Named>(COMPUTE, "/servers", "server", {
-      server: {
-        name,
-        imageRef: image.id,
-        flavorRef: flavor.id,
-        key_name: this.name("key"),
-        networks: [{ uuid: network }],
-        security_groups: [{ name: this.name("group") }],
-        ...(host ? { host } : {}),
-      },
-    });
-    await this.isActive(server.id);
-    return server.id;
+    return {
+      name,
+      imageRef: image.id,
+      flavorRef: flavor.id,
+      key_name: this.name("key"),
+      networks: [{ uuid: network }],
+      security_groups: [{ name: this.name("group") }],
+    };
   }
 
   /** Like `boot`, under a name without the prefix: clear() leaves it alone. */
