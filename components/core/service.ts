@@ -39,6 +39,8 @@ export interface Frontend {
   readonly slots?: (cloud: Cloud) => number;
   /** What Keystone's catalogue says of it. */
   readonly endpoint?: Endpoint;
+  /** For clients that look for another type at the same port. */
+  readonly secondEndpoint?: Endpoint;
 }
 
 /** An entry of Keystone's catalogue. */
@@ -214,6 +216,8 @@ export interface Service {
   readonly single?: true;
   /** Lines of Python for the dashboard's settings. */
   readonly dashboard?: readonly string[];
+  /** Lines for the dashboard's Apache, outside of its virtual host. */
+  readonly dashboardApache?: readonly string[];
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

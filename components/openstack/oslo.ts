@@ -13,6 +13,7 @@ import { hostUrl, url, vipUrl } from "../core/url";
 type Section = IniSections[string];
 
 export const KEYSTONE_PORT = 5000;
+export const BARBICAN_PORT = 9311;
 
 /** All names and addresses by which clients reach the APIs. */
 export function apiHosts({ tls, vips }: Cloud): string[] {

@@ -46,7 +46,9 @@ export class Registration extends pulumi.ComponentResource {
       if (name === "keystone" || !isApi(entry)) continue;
       this.entries.set(name, [
         ...this.account(context, name, project, roles, options),
-        ...frontends.flatMap((frontend) => this.endpoints(cloud, frontend, options)),
+        ...frontends
+          .flatMap(withSecond)
+          .flatMap((frontend) => this.endpoints(cloud, frontend, options)),
       ]);
     }
     // Data refers to an account by its id, as the trusts of Heat's stacks do. So it stays, without roles or a login.
@@ -113,6 +115,13 @@ export class Registration extends pulumi.ComponentResource {
         ),
     );
   }
+}
+
+function withSecond(frontend: Frontend): Frontend[] {
+  const { name, secondEndpoint: endpoint } = frontend;
+  return endpoint
+    ? [frontend, { ...frontend, name: `${name}-${endpoint.type}`, endpoint }]
+    : [frontend];
 }
 
 /** Before a service's name, in that of its account's resource. */

@@ -2,7 +2,14 @@ import { secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { apiService } from "../api";
 import { CINDER_PORT } from "../cinder/cinder";
-import { authtokenSection, databaseSection, keystoneUrl, policyFile, policyPath } from "../oslo";
+import {
+  authtokenSection,
+  BARBICAN_PORT,
+  databaseSection,
+  keystoneUrl,
+  policyFile,
+  policyPath,
+} from "../oslo";
 import { vipUrl } from "../../core/url";
 import { tempest } from "./tempest";
 import { volumeTypes } from "../../config/backends";
@@ -17,7 +24,7 @@ const service = apiService({
   packages: ["barbican-api"],
   apis: [
     {
-      port: 9311,
+      port: BARBICAN_PORT,
       purpose: "Key Manager API",
       endpoint: { type: "key-manager", description: "OpenStack Key Manager" },
       uwsgi: {

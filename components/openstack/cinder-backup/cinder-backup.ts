@@ -2,6 +2,7 @@ import { type Check, withParams } from "../../core/document";
 import { dropInPath } from "../../core/render";
 import type { Service } from "../../core/service";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
+import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
 
 const NAME = "cinder-backup";
@@ -59,6 +60,7 @@ export const cinderBackup: Service = {
     configure: {
       after: ["cinder.configure"],
       content: () => ({
+        directories: configFolder("cinder"),
         files: {
           ...keyOf(NAME, "cinder"),
           [CONF]: {

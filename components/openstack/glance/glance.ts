@@ -2,7 +2,14 @@ import type { Service, ServiceFiles, StagePlan } from "../../core/service";
 import { hostUrl, vipUrl } from "../../core/url";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
-import { authtokenSection, cacheSection, databaseSection, policyFile, policyPath } from "../oslo";
+import {
+  authtokenSection,
+  cacheSection,
+  databaseSection,
+  keyManagerSections,
+  policyFile,
+  policyPath,
+} from "../oslo";
 import { IMPORT_PATHS, importFiles, STAGING } from "./import";
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
@@ -22,7 +29,7 @@ const api = apiService({
   health: "/healthcheck",
   memoryMiB: 130,
   tempest,
-  packages: ["e2fsprogs", "glance-api", "python3-rbd", "qemu-utils"],
+  packages: ["glance-api", "python3-rbd"],
   needs: ["ceph-client"],
   apis: [
     {
@@ -77,6 +84,8 @@ const api = apiService({
       worker_self_reference_url: hostUrl(management, PORT),
       workers: cloud.workers.apiProcesses,
     },
+    // For signed images, and those of encrypted volumes.
+    ...keyManagerSections(cloud),
     cache: cacheSection(cloud),
     cors: { allowed_origin: vipUrl(cloud, "public") },
     database: databaseSection(cloud, "glance"),
@@ -140,4 +149,9 @@ const configure: StagePlan = {
   },
 };
 
-export const glance: Service = { ...api, stages: { ...api.stages, configure } };
+export const glance: Service = {
+  ...api,
+  // For imports. A lab's image has them through Cinder and Ceph.
+  extraPackages: ({ cloud }) => (cloud ? ["e2fsprogs", "qemu-utils"] : []),
+  stages: { ...api.stages, configure },
+};

@@ -1,10 +1,11 @@
 import { isIPv4 } from "node:net";
 import type { Cloud } from "../../config";
+import { contains } from "../../config/spans";
 import { scriptFile } from "../../core/document";
 import { lines } from "../../core/render";
 import type { ServiceFiles } from "../../core/service";
 import { MORE_RULES } from "../../hosts/firewall";
-import { KEYSTONE_PORT } from "../oslo";
+import { BARBICAN_PORT, KEYSTONE_PORT } from "../oslo";
 
 /** Image import works on users' files and URLs. It must neither fill a controller's disk nor fetch from the site's own networks. */
 
@@ -42,20 +43,27 @@ function rules({ ceph, hosts, networks, vips }: Cloud, port: number): string {
   const monitors = ceph.external?.monitors.flatMap((each) => /:(\d+)$/.exec(each)?.[1] ?? []) ?? [];
   const ofCeph = [...new Set(["3300", "6789", "6800-7568", ...monitors])];
   const bmcs = hosts.flatMap(({ bmc }) => (bmc && isIPv4(bmc.address) ? bmc.address : []));
-  const inside = new Set([...PRIVATE, ...Object.values(networks).map(({ cidr }) => cidr), ...bmcs]);
+  const ranges = [...PRIVATE, ...Object.values(networks).map(({ cidr }) => cidr)];
+  // Otherwise each new host would restart Glance.
+  const inside = new Set([
+    ...ranges,
+    ...bmcs.filter((address) => !ranges.some((range) => contains(range, address))),
+  ]);
   return lines(
     "table inet openstack_ha_glance",
     "delete table inet openstack_ha_glance",
     "table inet openstack_ha_glance {",
     "    chain connects {",
     "        tcp dport 53 accept",
-    `        ip daddr ${vips.internal} tcp dport { 3306, ${KEYSTONE_PORT} } accept`,
+    `        ip daddr ${vips.internal} tcp dport { 3306, ${KEYSTONE_PORT}, ${BARBICAN_PORT} } accept`,
     `        ip daddr { 127.0.0.1, ${networks.management.cidr} } tcp dport { ${port}, 11211 } accept`,
     ...(ceph.enabled
       ? [
           `        ${ceph.external ? "" : `ip daddr ${networks.storage.cidr} `}tcp dport { ${ofCeph.join(", ")} } accept`,
         ]
       : []),
+    // eventlet connects to itself, at a port that the kernel chooses.
+    "        ip daddr 127.0.0.1 tcp dport >= 32768 accept",
     "        fib daddr type local reject",
     `        ip daddr { ${[...inside].join(", ")} } reject`,
     "        ip6 daddr != 2000::/3 reject",

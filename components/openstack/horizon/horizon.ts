@@ -108,7 +108,7 @@ function horizonFiles(
       group: "www-data",
     },
     "/etc/apache2/ports.conf": { content: lines(`Listen ${host.addresses.management}:${PORT}`) },
-    "/etc/apache2/sites-enabled/openstack-ha.conf": { content: site(cloud) },
+    "/etc/apache2/sites-enabled/openstack-ha.conf": { content: site(cloud, services) },
   };
 }
 
@@ -188,7 +188,7 @@ function companyLogin(cloud: Cloud): string[] {
   ];
 }
 
-function site(cloud: Cloud): string {
+function site(cloud: Cloud, services: readonly Service[]): string {
   const { processes, threads } = cloud.horizon;
   return lines(
     `<VirtualHost *:${PORT}>`,
@@ -220,5 +220,6 @@ function site(cloud: Cloud): string {
     "    ErrorLog /var/log/apache2/error.log",
     "    CustomLog /var/log/apache2/access.log combined",
     "</VirtualHost>",
+    ...services.flatMap(({ dashboardApache = [] }) => dashboardApache),
   );
 }

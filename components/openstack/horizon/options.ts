@@ -6,7 +6,9 @@ const horizon = z
   .strictObject({
     processes: integer(1, 64, 1).describe("Processes on each controller, 150 MB each. Default 1."),
     threads: integer(1, 64, 4).describe("Threads of each process. Default 4."),
-    sessionMinutes: integer(5, 10080, 60).describe("Minutes until a login ends. Default 60."),
+    sessionMinutes: integer(5, 10080, 60).describe(
+      "Minutes until a login ends. Above 60, all tokens last that long. Default 60.",
+    ),
   })
   .describe("The dashboard.");
 

@@ -187,7 +187,11 @@ function keystoneConf(cloud: Cloud): IniSections {
       password_hash_rounds: keystone.passwordHashRounds,
     },
     oslo_middleware: { enable_proxy_headers_parsing: true },
-    token: { provider: "fernet" },
+    token: {
+      // A login to the dashboard ends with its token, which lasts an hour by default.
+      ...(cloud.horizon.sessionMinutes > 60 && { expiration: 60 * cloud.horizon.sessionMinutes }),
+      provider: "fernet",
+    },
     ...(cloud.openid && {
       auth: { methods: "password,token,oauth1,application_credential,openid" },
       federation: {

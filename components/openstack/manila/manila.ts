@@ -11,6 +11,7 @@ import {
   transportUrl,
 } from "../oslo";
 import { tempest } from "./tempest";
+import { unfinished } from "./unfinished";
 
 const PORT = 8786;
 /** Of the backend and of its share type. */
@@ -31,7 +32,18 @@ const api = apiService({
       port: PORT,
       purpose: "Shared File Systems API",
       endpoint: { type: "sharev2", description: "OpenStack Shared File Systems", path: "/v2" },
-      uwsgi: { unit: "manila-api", program: "manila-wsgi", preload: ["manila.wsgi.wsgi"] },
+      // The dashboard shows its pages only with this one.
+      secondEndpoint: {
+        type: "share",
+        description: "OpenStack Shared File Systems, version 1",
+        path: "/v1/$(project_id)s",
+      },
+      uwsgi: {
+        unit: "manila-api",
+        program: "manila-wsgi",
+        preload: ["manila.wsgi.wsgi"],
+        loadPolicy: "import manila.policy; manila.policy.init()",
+      },
     },
   ],
   daemons: ["manila-scheduler"],
@@ -63,6 +75,7 @@ const api = apiService({
 export const manila: Service = {
   ...api,
   rare: true,
+  unfinished,
   dashboard: ['OPENSTACK_MANILA_FEATURES = {"enabled_share_protocols": ["CephFS"]}'],
   inCeph: {
     application: "cephfs",

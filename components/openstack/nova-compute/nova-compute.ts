@@ -323,6 +323,8 @@ function novaComputeConf(target: Target): IniSections {
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
     },
+    // For the host name on a config drive.
+    api: { dhcp_domain: cloud.neutron.domain },
     // One user's broken image would keep all new servers away from a host.
     compute: { consecutive_build_service_disable_threshold: 0 },
     libvirt: {

@@ -127,6 +127,8 @@ const service = apiService({
         service_metadata_proxy: true,
       },
       oslo_middleware: { enable_proxy_headers_parsing: true },
+      // Requests that arrive together would all choose the first of equal hosts.
+      filter_scheduler: { shuffle_best_same_weighed_hosts: true },
       scheduler: {
         discover_hosts_in_cells_interval: 15,
         // Servers of one anti-affinity group that start together can choose the same host.

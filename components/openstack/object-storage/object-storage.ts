@@ -1,7 +1,7 @@
 import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, programUnit, secret, unitPath } from "../../core/render";
-import { type Frontend, type Service, tcp } from "../../core/service";
+import { type Service, tcp } from "../../core/service";
 import { hostUrl, vipUrl } from "../../core/url";
 import { cephConf } from "../../shared/ceph-client/ceph-client";
 import { KEYSTONE_PORT, keystoneUrl } from "../oslo";
@@ -9,8 +9,9 @@ import { tempest } from "./tempest";
 
 const NAME = "object-storage";
 const UNIT = "openstack-ha-radosgw";
-const S3_PORT = 7480;
-const SWIFT_PORT = 8080;
+/** The standard SCS wants S3 at the port of Swift. */
+const PORT = 8080;
+const HEALTH = "/swift/healthcheck";
 /** A change of ceph.conf would restart Ceph. */
 const CONF = "/etc/ceph/radosgw.conf";
 const FILES = [CONF, unitPath(UNIT)];
@@ -23,18 +24,15 @@ const POOLS = [
   ),
 ];
 
-const health = (address: string): string => hostUrl(address, SWIFT_PORT, "/healthcheck");
+const health = (address: string): string => hostUrl(address, PORT, HEALTH);
 
 const check: Check = (_, { addresses }) => ({
-  params: { units: [`${UNIT}.service`], urls: [health(addresses.management)] },
+  params: {
+    units: [`${UNIT}.service`],
+    urls: [health(addresses.management)],
+  },
   verify: "lib/verify-api.sh",
 });
-
-const OFFER = {
-  vips: ["internal", "public"],
-  mode: "http",
-  patient: true,
-} satisfies Partial<Frontend>;
 
 /** Ceph's RADOS gateway. */
 export const objectStorage: Service = {
@@ -47,32 +45,28 @@ export const objectStorage: Service = {
   manager: "systemd",
   why: "stateless: buckets are in Ceph",
   whenItDies: "HAProxy uses the others. An upload through it fails",
-  health: "/healthcheck",
+  health: HEALTH,
   memoryMiB: 150,
   tempest,
   packages: ["radosgw"],
   ownUnits: [`${UNIT}.service`],
   masked: ["radosgw.service"],
-  ports: [tcp(SWIFT_PORT, "Swift API"), tcp(S3_PORT, "S3 API")],
+  ports: [tcp(PORT, "S3 and Swift APIs")],
   frontends: [
     {
-      ...OFFER,
-      name: "swift",
-      port: SWIFT_PORT,
+      name: NAME,
+      port: PORT,
+      vips: ["internal", "public"],
+      mode: "http",
+      patient: true,
       unit: UNIT,
-      check: "/healthcheck",
+      check: HEALTH,
       endpoint: {
         type: "object-store",
         description: "Object Storage",
-        path: "/v1/AUTH_$(project_id)s",
+        path: "/swift/v1/AUTH_$(project_id)s",
       },
-    },
-    {
-      ...OFFER,
-      name: "s3",
-      port: S3_PORT,
-      check: "/swift/healthcheck",
-      endpoint: { type: "s3", description: "S3" },
+      secondEndpoint: { type: "s3", description: "S3" },
     },
   ],
   inCeph: {
@@ -148,7 +142,7 @@ function conf(cloud: Cloud, address: string): IniSections {
       // Else it takes a host name in a request for that of a bucket.
       ...(cloud.tls && { rgw_dns_name: cloud.tls.name, rgw_trust_forwarded_https: true }),
       rgw_enable_apis: "s3, swift",
-      rgw_frontends: `beast endpoint=${address}:${S3_PORT}, beast endpoint=${address}:${SWIFT_PORT} prefix=/swift`,
+      rgw_frontends: `beast endpoint=${address}:${PORT}`,
       rgw_keystone_accepted_admin_roles: ADMIN_ROLE,
       rgw_keystone_accepted_roles: "admin, member",
       rgw_keystone_admin_domain: "Default",

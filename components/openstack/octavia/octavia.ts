@@ -1,3 +1,4 @@
+import { lines } from "../../core/render";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { apiService } from "../api";
@@ -11,6 +12,7 @@ import {
 } from "../oslo";
 import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
 import { tempest } from "./tempest";
+import { unfinished } from "./unfinished";
 
 const api = apiService({
   name: "octavia",
@@ -32,12 +34,26 @@ const api = apiService({
       port: 9876,
       purpose: "Load Balancer API",
       endpoint: { type: "load-balancer", description: "OpenStack Load Balancing" },
-      uwsgi: { unit: "octavia-api", program: "octavia-wsgi", preload: ["octavia.api.app"] },
+      uwsgi: {
+        unit: "octavia-api",
+        program: "octavia-wsgi",
+        preload: ["octavia.api.app"],
+        loadPolicy: "from octavia.common import policy; policy.get_enforcer().load_rules()",
+      },
     },
   ],
   daemons: ["octavia-driver-agent", "octavia-housekeeping"],
   // All its units share /run/octavia, which has the agent's sockets. systemd would delete it when any of them stops.
   unitOptions: ["RuntimeDirectoryPreserve=yes"],
+  // The agent asks for Neutron's version once, when it starts, and uses wrong paths for ever if that fails. The API takes no version.
+  files: (cloud) => ({
+    "/etc/systemd/system/octavia-driver-agent.service.d/neutron.conf": {
+      content: lines(
+        "[Service]",
+        `Environment=OS_NEUTRON__ENDPOINT_OVERRIDE=${vipUrl(cloud, "internal", NEUTRON_PORT, "/v2.0")}`,
+      ),
+    },
+  }),
   restarts: {
     what: "Octavia's agent",
     notice: "load balancers keep working. A change of one at that moment may fail",
@@ -74,4 +90,17 @@ const api = apiService({
   }),
 });
 
-export const octavia: Service = { ...api, rare: true };
+export const octavia: Service = {
+  ...api,
+  rare: true,
+  unfinished,
+  // The form for a pool lacks OVN's only algorithm, and has no setting for that.
+  dashboardApache: [
+    "LoadModule substitute_module /usr/lib/apache2/modules/mod_substitute.so",
+    "<Directory /var/lib/openstack-dashboard/static/dashboard/js>",
+    "    SetOutputFilter SUBSTITUTE",
+    "    SubstituteMaxLineLength 20M",
+    `    Substitute "s|'LEAST_CONNECTIONS','ROUND_ROBIN','SOURCE_IP'|'SOURCE_IP_PORT'|n"`,
+    "</Directory>",
+  ],
+};
