@@ -3,11 +3,14 @@ import * as http from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
+import { EXTENSIONS } from "../../components/openstack/neutron/extensions";
 import {
+  beside,
   guests,
   inServer,
   MACHINE,
   member,
+  moves,
   onHost,
   servers,
   site,
@@ -37,10 +40,6 @@ const newImage = async (name: string): Promise<string> =>
     ).id,
   );
 
-test.serial("up makes a healthy cloud", async (t) => {
-  t.is(await site.up(), 0);
-});
-
 test.serial(
   "defaults: an application credential can make the calls of its access rules, and no others",
   async (t) => {
@@ -56,7 +55,7 @@ test.serial(
       method: "GET",
       path: new URL(me.api.endpoint(service) + path).pathname,
     }));
-    const { ID: id, Secret: secret } = await me.openstack(
+    const { id, secret } = await me.openstack(
       `application credential create narrow --access-rules '${JSON.stringify(rules)}'`,
     );
     const login = await fetch(`${site.lab.outputs.authUrl}/auth/tokens`, {
@@ -118,25 +117,12 @@ test.serial(
   },
 );
 
-test.serial(
-  "defaults: the dashboard's pages may send an image to Glance, and no others",
-  async (t) => {
-    const url = `${(await member()).api.endpoint("image")}/v2/images/${await newImage("upload")}/file`;
-    const allowed = async (Origin: string): Promise<string | null> => {
-      const headers = {
-        Origin,
-        "Access-Control-Request-Method": "PUT",
-        "Access-Control-Request-Headers": "content-type,x-auth-token",
-      };
-      return (await fetch(url, { method: "OPTIONS", headers })).headers.get(
-        "Access-Control-Allow-Origin",
-      );
-    };
-    const dashboard = `http://${site.lab.cloud.vips.public}`;
-    t.is(await allowed(dashboard), dashboard);
-    t.is(await allowed("http://example.org"), null);
-  },
-);
+test.serial("defaults: Neutron has the listed extensions", async (t) => {
+  const offered = await (
+    await member()
+  ).api.get<Json[]>("network", "/v2.0/extensions", "extensions");
+  t.deepEqual(offered.map(({ alias }) => alias).sort(), EXTENSIONS.toSorted());
+});
 
 test.serial("defaults: servers of a network find each other by name", async (t) => {
   const [a] = await servers();
@@ -146,20 +132,10 @@ test.serial("defaults: servers of a network find each other by name", async (t) 
   );
 });
 
-test.serial("defaults: Ceph frees what a server discards", async (t) => {
-  const [a] = await servers();
-  const used = async (): Promise<number> =>
-    Number(await onHost(`rbd du vms/${a.id}_disk --format json | jq .total_used_size`)) / 2 ** 20;
-  await inServer(a, "sudo dd if=/dev/urandom of=/dev/vda bs=1M seek=512 count=32 conv=fsync");
-  const before = await used();
-  await inServer(a, `sudo busybox blkdiscard -o ${512 * 2 ** 20} /dev/vda`);
-  t.is(before - (await used()), 32);
-});
-
 test.serial("defaults: a snapshot doesn't stop its server", async (t) => {
   const [[a], me] = [await servers(), await member()];
   const running = async (): Promise<string[]> => [
-    await onHost(`virsh domid ${a.id}`),
+    await beside(a, `virsh domid ${a.id}`),
     await inServer(a, BOOT_ID),
   ];
   const before = await running();
@@ -171,25 +147,6 @@ test.serial("defaults: a snapshot doesn't stop its server", async (t) => {
   t.deepEqual(await running(), before);
   await me.api.remove("image", `/v2/images/${String(id)}`);
   t.false((await onHost("rbd ls images")).includes(String(id)));
-});
-
-test.serial("defaults: a member makes a trunk, and its subport comes up", async (t) => {
-  const [[, b], me] = [await servers(), await member()];
-  const network = await me.api.post<Thing>("network", "/v2.0/networks", "network", {
-    network: { name: "tagged" },
-  });
-  const port = await me.api.post<Thing>("network", "/v2.0/ports", "port", {
-    port: { network_id: network.id },
-  });
-  const trunk = await me.openstack(
-    `network trunk create --parent-port ${(await portOf(b)).id} --subport port=${port.id},segmentation-type=vlan,segmentation-id=7 trunk`,
-  );
-  t.teardown(() => me.api.remove("network", `/v2.0/trunks/${trunk.id}`).catch(t.log));
-  t.true(
-    await until("a flow for the tag", async () =>
-      (await onHost("ovs-ofctl dump-flows br-int table=0")).includes("dl_vlan=7"),
-    ),
-  );
 });
 
 test.serial("defaults: a bandwidth limit holds", async (t) => {
@@ -225,26 +182,18 @@ test.serial("defaults: a server gets a TPM", async (t) => {
     extra_specs: { "hw:tpm_version": "2.0" },
   });
   const { id } = await all.bootNamed("tpm", me.name);
-  t.regex(await onHost(`virsh qemu-monitor-command --hmp ${id} info tpm`), /type=emulator/);
+  t.regex(await beside({ id }, `virsh qemu-monitor-command --hmp ${id} info tpm`), /type=emulator/);
   await all.remove("tpm");
 });
 
 test.serial(
-  "defaults: an administrator restarts a server with an encrypted volume, and a stranger gets no key",
+  "defaults: an administrator moves a server with an encrypted volume, and a stranger gets no key",
   async (t) => {
     const [[, b], me, all] = [await servers(), await member(), await guests()];
     const device = await all.attach(b, await all.volume("secret", "encrypted"));
     await inServer(b, `echo kept | sudo dd of=${device} conv=fsync`);
-    // Another host would not have the key either.
-    await onHost(
-      "virsh secret-list | awk '$2 == \"volume\" { print $1 }' | xargs -n 1 virsh secret-undefine",
-    );
-    await (
-      await site.admin()
-    ).ask("POST", "compute", `/servers/${b.id}/action`, { reboot: { type: "HARD" } });
-    await all.isActive(b.id);
-    await all.reached(b);
-    t.is(await inServer(b, `sudo head -c 4 ${device}`), "kept");
+    t.true(await moves(b));
+    t.is(await inServer(b, `sudo dd if=${device} iflag=direct count=1 | head -c 4`), "kept");
     const [key] = await me.api.get<Json[]>("key-manager", "/v1/secrets", "secrets");
     await t.throwsAsync(
       (await stranger()).api.ask(

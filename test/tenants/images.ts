@@ -1,12 +1,13 @@
 import * as path from "node:path";
 import test from "ava";
-import { Guests } from "../../components/access/guests";
-import type { Json } from "../../components/access/openstack";
+import type { Json, Thing } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/core/paths";
+import { named } from "../sites/support/site";
 import { printed, run } from "../support/lab";
-import { member, site } from "./support/cloud";
+import { beside, launch, member, moves, onHost, shared, site, until } from "./support/cloud";
+import { emptyShare } from "./support/services";
 
-test.serial("images: up adds Debian, a given image and the flavors of SCS", async (t) => {
+test.serial("images: up adds a given image and the flavors of SCS", async (t) => {
   const source = path.join(cloudFolder(site.stack), "my disk.qcow2");
   await run("qemu-img", ["create", "-f", "qcow2", source, "8M"], 20);
   const properties = {
@@ -38,15 +39,122 @@ test.serial("images: up adds Debian, a given image and the flavors of SCS", asyn
   t.regex(await printed("preview"), /^0 changes$/m);
 });
 
-test.serial("images: the server of launch keeps a file when its power is cut", async (t) => {
-  const floating = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))![1]!;
+const web = shared(launch);
+
+test.serial(
+  "images: the server of launch has the flavor's disk, and fstrim frees it in Ceph",
+  async (t) => {
+    const { id, ssh } = await web();
+    t.regex(await ssh("df -h --output=size /"), /20G/);
+    await ssh("dd if=/dev/urandom of=large bs=1M count=64 conv=fsync");
+    const used = async (): Promise<number> =>
+      Number(
+        await onHost(`rbd du --exact vms/${id}_disk --format json | jq .images[0].used_size`),
+      ) /
+      2 ** 20;
+    const before = await used();
+    await ssh("rm large && sync && sudo fstrim /");
+    const freed = before - (await used());
+    t.true(freed > 32, `${freed} MiB`);
+  },
+);
+
+test.serial("images: that server mounts a share, and doesn't reach the database", async (t) => {
+  const [{ ssh }, api, { client, key, location }] = [
+    await web(),
+    await site.admin(),
+    await emptyShare("mounted"),
+  ];
+  // The lab's switch becomes the site's router.
+  await run(
+    "ip",
+    [
+      "netns",
+      "exec",
+      `osha-${site.stack}`,
+      "sh",
+      "-c",
+      "ip address replace 10.93.3.2/32 dev br-ext && echo 1 >/proc/sys/net/ipv4/ip_forward",
+    ],
+    10,
+  );
+  const routes = [{ destination: "10.93.0.11/32", nexthop: "10.93.3.2" }];
+  await api.ask(
+    "PUT",
+    "network",
+    `/v2.0/routers/${await named(api, "routers", "launched-router")}`,
+    { router: { routes } },
+  );
+  const mounted = (work: string): Promise<string> =>
+    ssh(
+      `sudo sh -ec 'mount -t ceph ${location} /mnt -o name=${client},secret=${key}; ${work}; umount /mnt'`,
+    );
+  await mounted("echo kept >/mnt/note");
+  t.is(await mounted("cat /mnt/note"), "kept\n");
+  await t.throwsAsync(ssh("timeout 5 bash -c ': </dev/tcp/10.93.0.11/3306'"), { message: /124/ });
+});
+
+test.serial("images: tagged packets pass a trunk", async (t) => {
+  const [{ id, ssh }, api] = [await web(), await site.admin()];
+  const create = (kind: string, body: Json): Promise<Json & Thing> =>
+    api.post("network", `/v2.0/${kind}s`, kind, { [kind]: body });
+  const network = await create("network", {});
+  const subnet = await create("subnet", {
+    network_id: network.id,
+    ip_version: 4,
+    cidr: "192.168.7.0/24",
+  });
+  await api.ask(
+    "PUT",
+    "network",
+    `/v2.0/routers/${(await create("router", {})).id}/add_router_interface`,
+    { subnet_id: subnet.id },
+  );
+  const port = await create("port", {
+    network_id: network.id,
+    fixed_ips: [{ ip_address: "192.168.7.7" }],
+  });
+  const [parent] = await api.get<Thing[]>("network", `/v2.0/ports?device_id=${id}`, "ports");
+  const trunk = await create("trunk", {
+    port_id: parent!.id,
+    sub_ports: [{ port_id: port.id, segmentation_type: "vlan", segmentation_id: 7 }],
+  });
+  // Nova can't delete a server's port while it has one.
+  t.teardown(() => api.remove("network", `/v2.0/trunks/${trunk.id}`));
+  await ssh(`sudo ip link add tagged link $(ls /sys/class/net | grep ^e) address ${String(port.mac_address)} up type vlan id 7 &&
+    sudo ip address add 192.168.7.7/24 dev tagged`);
+  t.true(
+    await until("the router's answer", async () =>
+      (await ssh("sudo ping -c 1 -I tagged 192.168.7.1")).includes("1 received"),
+    ),
+  );
+});
+
+test.serial(
+  "images: a server that writes its memory faster than the network copies it migrates",
+  async (t) => {
+    const server = await web();
+    await server.ssh("echo kept >file && sync");
+    await server.ssh(
+      `sudo systemd-run --unit busy python3 -c 'a = bytearray(64 << 20); b = b"x" * len(a)\nwhile True: a[:] = b'`,
+    );
+    t.teardown(() => server.ssh("sudo systemctl stop busy"));
+    await beside(server, `virsh migrate-setspeed ${server.id} 40`);
+    const jobs = beside(
+      server,
+      `while virsh domjobinfo ${server.id} || virsh domid ${server.id}; do sleep 2; done`,
+    );
+    t.true(await moves(server));
+    t.regex(await jobs, /Auto converge throttle/);
+  },
+);
+
+test.serial("images: its file is there after that migration and a hard reboot", async (t) => {
+  const server = await web();
   t.teardown(() => printed("launch web --delete"));
-  const api = await site.admin();
-  const all = new Guests(api, "launched", path.join(cloudFolder(site.stack), "servers"));
-  const web = { ...(await all.find("web"))!, floating };
-  t.regex(await all.ssh(floating, "echo kept >file && sudo sync && df -h --output=size /"), /20G/);
-  await api.ask("POST", "compute", `/servers/${web.id}/action`, { reboot: { type: "HARD" } });
-  await all.isActive(web.id);
-  await all.reached(web);
-  t.is(await all.ssh(floating, "cat file"), "kept\n");
+  await (
+    await site.admin()
+  ).ask("POST", "compute", `/servers/${server.id}/action`, { reboot: { type: "HARD" } });
+  await server.back();
+  t.is(await server.ssh("cat file"), "kept\n");
 });

@@ -1,6 +1,9 @@
-// What a project's member can do, on a lab of one host. The tests run in order.
+// What a project's member can do, on a lab with one controller, all services and a private CA. The tests run in order.
 
+import "./deployment";
+import "./services";
 import "./defaults";
+import "./dashboard";
 import "./images";
 import "./unfinished";
-import "./services";
+import "./removal";

@@ -1,7 +1,7 @@
 import test from "ava";
 import type { Thing } from "../../components/access/openstack";
 import { printed } from "../support/lab";
-import { member, onHost } from "./support/cloud";
+import { guests, member, onHost } from "./support/cloud";
 
 const END = "systemctl start openstack-ha-unfinished.service";
 const HOLD = "/run/systemd/system/openstack-ha-unfinished.service.d/hold.conf";
@@ -53,12 +53,23 @@ test.serial(
       "its engine lives",
     );
 
+    const data = await (await guests()).volume("data");
     t.teardown(() => onHost(`systemctl start ${DAEMONS}`));
     await onHost(`systemctl kill --signal KILL ${DAEMONS}; systemctl stop ${DAEMONS}`);
     const image = await api.offered("image", "/v2/images", "images", "test");
     const flavor = await api.offered("compute", "/flavors", "flavors", "m1.nano");
     const server = await api.post<Thing>("compute", "/servers", "server", {
-      server: { name: "lost", imageRef: image!.id, flavorRef: flavor!.id, networks: "none" },
+      server: {
+        name: "lost",
+        imageRef: image!.id,
+        flavorRef: flavor!.id,
+        networks: "none",
+
+        block_device_mapping_v2: [
+          { uuid: image!.id, source_type: "image", destination_type: "local", boot_index: 0 },
+          { uuid: data, source_type: "volume", destination_type: "volume" },
+        ],
+      },
     });
     const volume = await api.post<Thing>("volumev3", "/volumes", "volume", { volume: { size: 1 } });
     await onHost(END);
@@ -91,6 +102,30 @@ test.serial(
     await api.ask("PUT", "orchestration", stack, { template: waiting(0) });
     await me.when("orchestration", stack, "UPDATE_COMPLETE", "stack_status");
     await api.removeAll("compute", "/servers", "servers", (each) => each.id === server.id);
+    await me.when("volumev3", `/volumes/${data}`, "available");
     await api.removeAll("volumev3", "/volumes", "volumes", (each) => each.id === volume.id);
+  },
+);
+
+test.serial(
+  "unfinished: a load balancer and a share whose creation was lost can be deleted",
+  async (t) => {
+    const me = await member();
+    await guests();
+    const balancer = await me.openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
+    const share = await me.openstack("share create --wait CEPHFS 1");
+    await onHost(
+      "mariadb",
+      `UPDATE octavia.load_balancer SET provisioning_status = 'PENDING_CREATE' WHERE id = '${balancer.id}';
+    UPDATE manila.share_instances SET status = 'creating' WHERE share_id = '${share.id}'`,
+    );
+    const commands = [
+      `openstack loadbalancer delete --wait ${balancer.id}`,
+      `openstack share delete --wait ${share.id}`,
+    ];
+    for (const command of commands) await t.throwsAsync(me.shell(command));
+    await age("octavia.load_balancer", "manila.share_instances");
+    await onHost(END);
+    for (const command of commands) await t.notThrowsAsync(me.shell(command));
   },
 );

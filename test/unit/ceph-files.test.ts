@@ -75,13 +75,23 @@ test("Ceph has an odd number of monitors, on the first of its hosts", (t) => {
 test("Ceph's users may do what they are for, in their pools", (t) => {
   for (const { content } of texts(/ceph\.mon\.keyring$/)) {
     const users = sectionsOf(content);
-    t.deepEqual([...users.keys()], ["mon.", "client.admin", "client.cinder", "client.glance"]);
+    t.deepEqual([...users.keys()].slice(0, 4), [
+      "mon.",
+      "client.admin",
+      "client.cinder",
+      "client.glance",
+    ]);
     for (const user of ["client.cinder", "client.glance"]) {
       for (const [, [caps]] of [...users.get(user)!].filter(([key]) => key.startsWith("caps"))) {
         t.notRegex(caps!, /allow|\*/, user);
       }
     }
     t.deepEqual(users.get("client.glance")!.get("caps osd"), ['"profile rbd pool=images"']);
-    t.true(users.get("client.cinder")!.get("caps osd")![0]!.includes("rbd-read-only pool=images"));
+    t.deepEqual(users.get("client.cinder")!.get("caps osd"), [
+      '"profile rbd pool=volumes, profile rbd pool=vms, profile rbd pool=images"',
+    ]);
+    for (const [name, caps] of [...users].slice(4))
+      for (const cap of caps.get("caps osd")?.[0]!.split(",") ?? [])
+        t.regex(cap, / pool=(?:backups|\S*rgw)/, name);
   }
 });

@@ -97,7 +97,10 @@ function goodHost(host: HostConfig): HostFacts {
       content: [],
     })),
     unresolved: [],
-    packages: servicesOf(cloud, host).flatMap((entry) => entry.packages),
+    packages: servicesOf(cloud, host).flatMap((entry) => [
+      ...entry.packages,
+      ...(entry.extraPackages?.({ cloud, services: [] }) ?? []),
+    ]),
     sourceErrors: [],
     listeners: [{ protocol: "tcp", address: "0.0.0.0", port: 22, process: "sshd" }],
     clouds: [],

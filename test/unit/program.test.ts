@@ -226,21 +226,21 @@ test("accounts, their roles and the endpoints are those of the catalogue", (t) =
   for (const [plan, each] of planned()) {
     const cloud = cloudOf(each);
     const registered = servicesIn(cloud).flatMap(({ name, frontends = [] }) =>
-      frontends.flatMap(({ endpoint }) =>
-        endpoint && name !== "keystone" ? [{ name, endpoint }] : [],
+      frontends.flatMap(({ endpoint, name: api }) =>
+        endpoint && name !== "keystone" ? [{ api, name, endpoint }] : [],
       ),
     );
-    for (const { name, endpoint } of registered) {
+    for (const { api, name, endpoint } of registered) {
       const inputs = (resource: string) =>
         inspect(plan.named(resource).inputs).value as Record<string, unknown>;
-      t.is(inputs(`registration-service-${name}`).type, endpoint.type);
+      t.is(inputs(`registration-service-${api}`).type, endpoint.type);
       t.is(inputs(`registration-user-${name}`).name, name);
       // As the host answered, by the mocks.
       t.is(inputs(`registration-role-${name}-admin`).roleId, "a1");
       t.is(inputs(`registration-role-${name}-service`).roleId, "5e");
       t.is(inputs(`registration-role-${name}-admin`).projectId, "registration-project-service-id");
       for (const vip of ["internal", "public"] as const) {
-        const made = inputs(`registration-endpoint-${name}-${vip}`);
+        const made = inputs(`registration-endpoint-${api}-${vip}`);
         t.is(made.interface, vip);
         t.is(made.endpointRegion, cloud.region);
         const base =
@@ -315,10 +315,10 @@ test("what makes hosts, and the image of guests, has its time, and is not repeat
   const local = (plan: Planned): Registered[] =>
     plan.resources.filter(({ type }) => type === LOCAL);
   for (const { name, timeouts, errorHooks, inputs } of plans().flatMap(local)) {
-    const expected =
-      name === "content-guest"
-        ? { create: "20m", update: "20m", delete: "" }
-        : { create: "40m", update: "40m", delete: "10m" };
+    const limit = { "content-guest": "20m", "content-file-debian-13": "40m" }[name];
+    const expected = limit
+      ? { create: limit, update: limit, delete: "" }
+      : { create: "40m", update: "40m", delete: "10m" };
     t.deepEqual(timeouts, expected, name);
     t.deepEqual(errorHooks, [], name);
     t.is(inputs.addPreviousOutputInEnv, false, name);
@@ -466,7 +466,12 @@ test("a start step carries the digest of its host's configure step", (t) => {
     for (const { document, resource } of starts) {
       const { service, host, configuration } = document.step;
       // Ceph's daemons read what ceph-client writes.
-      const files = [service, ...(service === "ceph" ? ["ceph-client"] : [])];
+      const files = {
+        ceph: ["ceph", "ceph-client"],
+        "ceph-mds": ["ceph-client"],
+        "cinder-backup": [service, "cinder"],
+        "manila-share": [service, "manila"],
+      }[service] ?? [service];
       const digest = createHash("sha256")
         .update(files.map((name) => steps.get(`${name}-configure-${host}`)!.stdin).join(""))
         .digest("hex");
@@ -578,6 +583,7 @@ const OTHER_VALUES: Readonly<Record<string, unknown>> = {
   "networks.external.gateway": "10.77.3.254",
   "vips.internal": "10.77.0.99",
   "vips.public": "10.77.3.99",
+  "content.debianImage": false,
   "ceph.replicas": 2,
   "ceph.minReplicas": 1,
   "tls.authority": "test/fixtures/tls/renewed.pem",
@@ -589,6 +595,7 @@ const OTHER_VALUES: Readonly<Record<string, unknown>> = {
 const TLS: readonly [string, unknown] = ["tls", five.options.tls];
 /** What has to be set beside an option or a secret's version, before and after. */
 const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
+  "designate.nameserver": ["services", ["designate"]],
   "ceph.replicas": ["ceph.minReplicas", 1],
   "ceph.heartbeatSeconds": ["ceph.heartbeatGraceSeconds", 12],
   "content.flavors": ["computeGroups", [{ name: "fast" }]],

@@ -42,7 +42,7 @@ for (const { name } of clouds) {
       if (/^\$\{secret:[a-z0-9-]+\}$/.test(content)) continue;
       t.true(content.endsWith("\n"), `${host}:${file}`);
       t.false(/[ \t]$/m.test(content), `${host}:${file} has a trailing space`);
-      t.notRegex(content, /undefined|\bNaN\b|\[object/, `${host}:${file}`);
+      t.notRegex(content, /undefined|\bNaN\b|\[object /, `${host}:${file}`);
     }
   });
 
@@ -177,6 +177,10 @@ test("a service's own check asks what HAProxy asks", (t) => {
 });
 
 test("a unit is started again for each file that its configure step writes", (t) => {
+  const shared: Record<string, string> = {
+    "cinder-backup": "/etc/cinder/cinder.conf",
+    "manila-share": "/etc/manila/manila.conf",
+  };
   for (const { name } of clouds) {
     const steps = stepsOf(plans.get(name)!);
     for (const { document } of steps) {
@@ -189,7 +193,10 @@ test("a unit is started again for each file that its configure step writes", (t)
       )!;
       t.deepEqual(
         // Horizon restarts for the panels of other services too.
-        files.filter((file) => !file.includes("/local/enabled/")).sort(),
+        files
+          .filter((file) => !file.includes("/local/enabled/"))
+          .filter((file) => file !== shared[service])
+          .sort(),
         Object.keys(configure.document.files ?? {})
           // Keystone reads its keys as it goes, ssh the keys of other hosts, instance-ha its hosts, and libvirt-guests its files when the
           // host shuts down. RabbitMQ's rejoin script is read each time it runs.
@@ -394,7 +401,9 @@ test("a section of a unit has only what systemd reads there", (t) => {
   for (const { path: file, host, content } of texts(/^\/etc\/systemd\/system\//)) {
     const sections = sectionsOf(content);
     t.deepEqual(
-      [...sections.keys()].filter((name) => !["Unit", "Service", "Install"].includes(name)),
+      [...sections.keys()].filter(
+        (name) => !["Unit", "Service", "Timer", "Install"].includes(name),
+      ),
       [],
       `${host}:${file}`,
     );

@@ -103,8 +103,8 @@ test("the resources of the registration are those of the catalogue", (t) => {
   for (const [plan, each] of planned()) {
     const cloud = cloudOf(each);
     const registered = servicesIn(cloud).flatMap(({ name, frontends = [] }) =>
-      frontends.flatMap(({ endpoint }) =>
-        endpoint && name !== "keystone" ? [{ name, endpoint }] : [],
+      frontends.flatMap(({ endpoint, name: api }) =>
+        endpoint && name !== "keystone" ? [{ api, name }] : [],
       ),
     );
     const names = plan.resources
@@ -116,14 +116,16 @@ test("the resources of the registration are those of the catalogue", (t) => {
       [
         "registration-project-service",
         "registration-provider",
-        ...registered.flatMap(({ name }) => [
-          `registration-endpoint-${name}-internal`,
-          `registration-endpoint-${name}-public`,
-          `registration-role-${name}-admin`,
-          `registration-role-${name}-service`,
-          `registration-service-${name}`,
-          `registration-user-${name}`,
-        ]),
+        ...new Set(
+          registered.flatMap(({ api, name }) => [
+            `registration-endpoint-${api}-internal`,
+            `registration-endpoint-${api}-public`,
+            `registration-role-${name}-admin`,
+            `registration-role-${name}-service`,
+            `registration-service-${api}`,
+            `registration-user-${name}`,
+          ]),
+        ),
       ].sort(),
     );
   }

@@ -30,7 +30,7 @@ export class Site extends Scratch {
     const file = parse(fs.readFileSync(this.config, "utf8")) as { config: Options };
     for (const [option, value] of Object.entries(changes))
       set(file.config, `openstack-ha:${option}`, value);
-    fs.writeFileSync(this.config, stringify(file));
+    fs.writeFileSync(this.config, stringify(file, { version: "1.1" }));
     this.opened = undefined;
   }
 

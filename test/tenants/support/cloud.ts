@@ -4,26 +4,26 @@ import test from "ava";
 import { type Guest, Guests } from "../../../components/access/guests";
 import { eventually } from "../../../components/access/openstack";
 import { cloudFolder } from "../../../components/core/paths";
-import { Site } from "../../sites/support/site";
+import { type Options } from "../../fixtures/config/fixtures";
+import { hostOf, liveMigrate, Site } from "../../sites/support/site";
+import { printed } from "../../support/lab";
 import { Member } from "./member";
 
 /** The suite's lab, and what its tests share. */
 
-export const HOST = "one";
+export const HOST = "ctl";
 export const MACHINE = "10.93.0.1";
 
-export const site = new Site("tenanttest", {
-  highAvailability: false,
-  networks: {
-    management: { cidr: "10.93.0.0/24" },
-    external: { cidr: "10.93.3.0/24", gateway: "10.93.3.1" },
-  },
-  vips: { internal: "10.93.0.10", public: "10.93.3.10" },
-  hosts: [{ name: HOST, id: 11, roles: ["controller", "compute", "network", "storage"] }],
-  services: ["barbican", "heat"],
-});
+export const ADDED = ["cinder-backup", "designate", "manila", "object-storage", "octavia"];
 
-function shared<T>(make: () => Promise<T>): () => Promise<T> {
+export let site: Site;
+
+/** Each file of the suite has its lab. */
+export function openSite(stack: string, options: Options): void {
+  site = new Site(stack, options);
+}
+
+export function shared<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => (made ??= make());
 }
@@ -54,6 +54,40 @@ export const inServer = async ({ floating }: Guest, command: string): Promise<st
 
 export const onHost = (command: string, input = ""): Promise<string> =>
   site.on(HOST, command, input);
+
+/** Runs a command on a server's host. */
+export const beside = async (server: { id: string }, command: string): Promise<string> =>
+  site.on(await hostOf(await site.admin(), server), command);
+
+/** Whether an administrator's live migration took it to the other host. */
+export async function moves(server: Guest): Promise<boolean> {
+  const admin = await site.admin();
+  const other = (await hostOf(admin, server)) === "cmp1" ? "cmp2" : "cmp1";
+  await liveMigrate(admin, new Guests(admin, "any", cloudFolder(site.stack)), server, other);
+  return (await hostOf(admin, server)) === other;
+}
+
+interface Launched extends Guest {
+  readonly ssh: (command: string) => Promise<string>;
+  /** It answers again. */
+  readonly back: () => Promise<void>;
+}
+
+/** The server of `./cloud launch web`. */
+export async function launch(): Promise<Launched> {
+  const floating = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))![1]!;
+  const all = new Guests(
+    await site.admin(),
+    "launched",
+    path.join(cloudFolder(site.stack), "servers"),
+  );
+  const web = { ...(await all.find("web"))!, floating };
+  return {
+    ...web,
+    ssh: (command) => all.ssh(floating, command, 120),
+    back: () => all.isActive(web.id).then(() => all.reached(web)),
+  };
+}
 
 export const until = (
   what: string,

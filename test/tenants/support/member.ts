@@ -4,6 +4,9 @@ import type { Site } from "../../sites/support/site";
 
 /** A user who is only a member of a new project. */
 export class Member {
+  /** The controller on which its stock clients run. Default: the first. */
+  host: string | undefined;
+
   private constructor(
     private readonly site: Site,
     readonly api: OpenStack,
@@ -35,15 +38,27 @@ export class Member {
     );
   }
 
-  /** Runs a script in an empty folder on the first host, which has the stock clients. */
+  /** A token has the catalogue of its time. */
+  async logInAgain(): Promise<void> {
+    const { name, password } = this;
+    const { authUrl } = this.site.lab.outputs;
+    Object.assign(
+      this.api,
+      await OpenStack.login({ authUrl, password, project: name, user: name }),
+    );
+  }
+
+  /** Runs a script in an empty folder on a controller, which has the stock clients. */
   shell(script: string): Promise<string> {
     const { cloud, outputs } = this.site.lab;
     return this.site.on(
-      cloud.hosts[0]!.name,
+      this.host ?? cloud.hosts[0]!.name,
       "bash -euo pipefail",
       `export OS_AUTH_URL=${outputs.authUrl} OS_USERNAME=${this.name} OS_PROJECT_NAME=${this.name} OS_PASSWORD=${this.password}
 export OS_USER_DOMAIN_ID=default OS_PROJECT_DOMAIN_ID=default
 cd "$(mktemp -d)"
+echo '${cloud.tls?.authority ?? ""}' >ca
+export OS_CACERT=$PWD/ca AWS_CA_BUNDLE=$PWD/ca
 { ${script}
 } </dev/null`,
     );

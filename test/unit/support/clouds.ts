@@ -76,7 +76,7 @@ export const five: SnapshotCloud = {
         replacedDisks: 1,
       },
     ],
-    lab: { machineId: 2, bmcOffset: 200, postSeconds: 7 },
+    lab: { machineId: 2, bmcOffset: 200, postSeconds: 7, uplink: true },
     corosync: { token: 4000 },
     pacemaker: {
       stonithAction: "off",
@@ -123,6 +123,8 @@ export const five: SnapshotCloud = {
       passwordHashRounds: 10,
     },
     timeouts: { short: false },
+    designate: { nameserver: "ns.north.example" },
+    glance: { stagingGiB: 50 },
     workers: { apiProcesses: 3, apiThreads: 6, rpc: 2 },
     ceph: {
       replicas: 4,
@@ -170,6 +172,7 @@ export const five: SnapshotCloud = {
     ],
     instanceHa: { silentSeconds: 45 },
     neutron: {
+      domain: "servers.north.example",
       datapath: "kernel",
       nameservers: ["10.9.3.5"],
       ovnElectionMs: 5000,
@@ -178,6 +181,7 @@ export const five: SnapshotCloud = {
     firewall: {
       operators: ["172.20.0.0/16", "172.20.64.0/24", "2001:db8:8::/64"],
       trusted: ["198.51.100.100"],
+      shareClients: ["198.51.100.128/28"],
     },
     horizon: { processes: 2, threads: 3, sessionMinutes: 90 },
     services: [...optionalServices],
@@ -186,6 +190,23 @@ export const five: SnapshotCloud = {
       "controller/ceph.conf": { global: { debug_ms: 0 } },
     },
     content: {
+      debianImage: true,
+      presets: ["scs"],
+      images: [
+        {
+          name: "Ubuntu 24.04",
+          source: "images/noble.img",
+          checksum: "5e".repeat(32),
+          minDiskGiB: 4,
+          minRamMiB: 512,
+          properties: {
+            image_build_date: "2026-01-01",
+            image_original_user: "ubuntu",
+            os_distro: "ubuntu",
+            os_version: "24.04",
+          },
+        },
+      ],
       enabled: false,
       testImage: false,
       flavors: [

@@ -13,6 +13,11 @@
       <expression id="galera-members-only-echo" attribute="#uname" operation="ne" value="echo"/>
     </rule>
   </rsc_location>
+  <rsc_location id="manila-share-ready" rsc="manila-share">
+    <rule id="manila-share-ready-rule" score="-INFINITY">
+      <expression id="manila-share-ready-expression" attribute="manila-share-ready" operation="not_defined"/>
+    </rule>
+  </rsc_location>
   <rsc_colocation id="vip-internal-with-haproxy" rsc="vip-internal" with-rsc="haproxy-clone" score="INFINITY"/>
   <rsc_colocation id="vip-public-with-haproxy" rsc="vip-public" with-rsc="haproxy-clone" score="INFINITY"/>
   <rsc_location id="vip-public-with-link" rsc="vip-public">

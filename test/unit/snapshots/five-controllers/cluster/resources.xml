@@ -196,4 +196,11 @@
       </operations>
     </primitive>
   </clone>
+  <primitive id="manila-share" class="systemd" type="manila-share">
+    <operations>
+      <op id="manila-share-monitor-10s" name="monitor" interval="10s" timeout="240s"/>
+      <op id="manila-share-start-0s" name="start" interval="0s" timeout="240s"/>
+      <op id="manila-share-stop-0s" name="stop" interval="0s" timeout="240s"/>
+    </operations>
+  </primitive>
 </resources>

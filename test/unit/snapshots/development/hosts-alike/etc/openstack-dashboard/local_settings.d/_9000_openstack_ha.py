@@ -17,6 +17,8 @@ DATABASES = {
 }
 SECRET_KEY = "${secret:horizon}"
 FILE_UPLOAD_TEMP_DIR = "/var/tmp"
+HORIZON_IMAGES_UPLOAD_MODE = "direct"
+OPENSTACK_ENABLE_PASSWORD_RETRIEVE = True
 SESSION_TIMEOUT = 3600
 WEBROOT = "/horizon/"
 LOGIN_URL = "/horizon/auth/login/"

@@ -4,6 +4,8 @@ os.environ.update({"http_proxy":"http://127.0.0.1:9","https_proxy":"http://127.0
 ALLOWED_HOSTS = ["198.51.100.250", "172.20.0.250", "cloud.north.example"]
 OPENSTACK_KEYSTONE_URL = "http://172.20.0.250:5000/v3"
 OPENSTACK_ENDPOINT_TYPE = "internalURL"
+OPENSTACK_CINDER_FEATURES = {"enable_backup": True}
+OPENSTACK_MANILA_FEATURES = {"enabled_share_protocols": ["CephFS"]}
 SESSION_ENGINE = "django.contrib.sessions.backends.db"
 DATABASES = {
     "default": {
@@ -17,6 +19,8 @@ DATABASES = {
 }
 SECRET_KEY = "${secret:horizon}"
 FILE_UPLOAD_TEMP_DIR = "/var/tmp"
+HORIZON_IMAGES_UPLOAD_MODE = "direct"
+OPENSTACK_ENABLE_PASSWORD_RETRIEVE = True
 SESSION_TIMEOUT = 5400
 WEBROOT = "/horizon/"
 LOGIN_URL = "/horizon/auth/login/"

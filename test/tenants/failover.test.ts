@@ -1,0 +1,172 @@
+import test from "ava";
+import { committed } from "../cloud/support/scratch";
+import { optionsOf } from "../fixtures/config/fixtures";
+import { hostOf, readNote, writeNote } from "../sites/support/site";
+import { power, printed, run, untilHealthy, vipHolder } from "../support/lab";
+import {
+  ADDED,
+  guests,
+  inServer,
+  launch,
+  member,
+  moves,
+  openSite,
+  servers,
+  site,
+  until,
+} from "./support/cloud";
+import { backup, bucket, dnsName, loadBalancer, share, type Works } from "./support/services";
+
+// What a project's member notices when hosts of the development lab lose power. The tests run in order.
+
+const CONTROLLERS = ["ctl1", "ctl2", "ctl3"];
+const THINGS = { dnsName, loadBalancer, bucket, share, backup };
+
+test.before(() => {
+  openSite("failovertest", {
+    ...optionsOf(committed("10.93.")),
+    services: ["barbican"],
+    content: { debianImage: true },
+  });
+});
+
+test.serial("up makes a healthy cloud", async (t) => {
+  t.is(await site.up(), 0);
+});
+
+test.serial("one controller imports the image that another has received", async (t) => {
+  const { api } = await member();
+  const { id } = await api.ask("POST", "image", "/v2/images", {
+    container_format: "bare",
+    disk_format: "raw",
+  });
+  const image = `/v2/images/${String(id)}`;
+  const curl = (to: string, options: string): Promise<string> =>
+    site.on(
+      "ctl1",
+      `curl -fsS --header @- http://10.93.0.${to} ${options}`,
+      `X-Auth-Token: ${api.header}`,
+    );
+  await curl(
+    `11:9292${image}/stage`,
+    "--upload-file /usr/bin/bash --header Content-Type:application/octet-stream",
+  );
+  await curl(`12:9292${image}/import`, `--json '{"method": {"name": "glance-direct"}}'`);
+  t.truthy(await (await member()).when("image", image, "active"));
+});
+
+test.serial("no server or volume is stuck after a controller's power cut", async (t) => {
+  const row = await run(
+    "npm",
+    ["run", "bench:faults", "--", "--only", "volumes are created"],
+    2400,
+  );
+  t.log(row);
+  t.regex(row, /servers ready, \d+ in error, 0 stuck.* volumes ready, \d+ in error, 0 stuck/);
+});
+
+test.serial(
+  "the server of launch keeps a file when its host loses power, and another its encrypted volume",
+  async (t) => {
+    const [web, admin] = [await launch(), await site.admin()];
+    t.teardown(() => printed("launch web --delete"));
+    await web.ssh("echo kept >file && sync");
+    const host = await hostOf(admin, web);
+    const [[a], all] = [await servers(), await guests()];
+    const device = await all.attach(a, await all.volume("secret", "encrypted"));
+    await inServer(a, writeNote(device));
+    if ((await hostOf(admin, a)) !== host) await moves(a);
+    await power(site.lab, "off", host);
+    await until("an evacuation", async () => (await hostOf(admin, web)) !== host, 600);
+    await web.back();
+    t.is(await web.ssh("cat file"), "kept\n");
+    await all.reached(a);
+    t.not(await hostOf(admin, a), host);
+    t.is(await inServer(a, readNote(device)), "kept");
+    await untilHealthy(site.lab, 600);
+  },
+);
+
+test.serial("up adds five services, and the others answer on", async (t) => {
+  const command =
+    "pidof mariadbd ceph-mon ceph-osd ovn-controller; systemctl show -P MainPID keystone glance-api nova-conductor cinder-volume";
+  const processes = (): Promise<string[]> =>
+    Promise.all(CONTROLLERS.map((host) => site.on(host, command)));
+  const [before, admin] = [await processes(), await site.admin()];
+  const lists = {
+    compute: "/flavors",
+    image: "/v2/images",
+    network: "/v2.0/address-scopes",
+    volumev3: "/volumes",
+  };
+  const answers: Promise<string>[] = [];
+  const timer = setInterval(() => {
+    for (const [type, path] of Object.entries(lists))
+      answers.push(admin.ask("GET", type, path).then(() => "", String));
+  }, 3000);
+  const status = await site.up({ services: ["barbican", ...ADDED] });
+  clearInterval(timer);
+  t.is(status, 0);
+  t.log(`${answers.length} requests`);
+  t.deepEqual(await processes(), before);
+  t.deepEqual((await Promise.all(answers)).filter(Boolean), []);
+});
+
+test.serial(
+  "while a controller is off, each service has what it had, and makes more",
+  async (t) => {
+    const [me, { lab }] = [await member(), site];
+    await me.logInAgain();
+    const victim = await vipHolder(lab);
+    me.host = CONTROLLERS.find((each) => each !== victim);
+    await servers();
+    const made = new Map<string, Works>();
+    for (const [name, make] of Object.entries(THINGS)) made.set(name, await make("before"));
+
+    // The worst case: it also has what runs only once.
+    await site.on(
+      victim,
+      `crm_resource -r manila-share --move --node ${victim}; crm_resource --wait; crm_resource -r manila-share --clear`,
+    );
+    await until(
+      "the active metadata server on it",
+      async () => {
+        const active = await site.on(
+          victim,
+          `ceph fs get shares -f json | jq -er '.mdsmap.info[] | select(.state == "up:active").name'`,
+        );
+        if (active !== victim)
+          await site.on(victim, "ceph mds fail shares:0 --yes-i-really-mean-it");
+        return active === victim;
+      },
+      300,
+    );
+    // Without its BMC, it stays off.
+    const { address } = lab.cloud.hosts.find(({ name }) => name === victim)!.bmc!;
+    const bmc = (change: string): Promise<string> =>
+      run(
+        "ip",
+        ["-n", `osha-${lab.stack}`, "address", change, `${address}/32`, "dev", "br-mgmt"],
+        10,
+      );
+    await bmc("delete");
+    t.teardown(async () => {
+      await bmc("add");
+      await power(lab, "on", victim);
+    });
+    await power(lab, "off", victim);
+    const cut = Date.now();
+    await Promise.all(
+      [...made].map(async ([name, works]) => {
+        await until(name, works, 300);
+        t.log(`${name} worked ${Math.round((Date.now() - cut) / 1000)} s after the cut`);
+      }),
+    );
+    for (const [name, make] of Object.entries(THINGS))
+      t.true(await (await make("meanwhile"))(), name);
+  },
+);
+
+test.serial("the cloud is healthy when that controller is back", async (t) => {
+  await t.notThrowsAsync(untilHealthy(site.lab, 900));
+});
