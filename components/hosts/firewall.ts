@@ -82,7 +82,8 @@ function outsideChains(target: Target, network: NetworkName): string[] {
 
 /** A rule for each IP version among these senders. */
 function from(ranges: readonly string[], rule: string): string[] {
-  return (["ip", "ip6"] as const).flatMap((family) => {
+  // The VIPs have only IPv4, and nft refuses a rule with both.
+  return (rule.startsWith("ip ") ? ["ip"] : ["ip", "ip6"]).flatMap((family) => {
     const own = ranges.filter((range) => isVersion6(range) === (family === "ip6"));
     return own.length > 0 ? [`${family} saddr ${set(own)} ${rule}`] : [];
   });

@@ -43,7 +43,9 @@ test.before(async () => {
   if (skip) return;
   const plans = new Map<string, Planned>();
   for (const [{ name, stack, options }, host] of [...HOSTS, ...COMPUTES]) {
-    const plan = plans.get(name) ?? (await planOf(options, { stack }));
+    // The images lack the other optional services. The suite tenants runs those.
+    const services = options.services ? ["barbican", "heat"] : [];
+    const plan = plans.get(name) ?? (await planOf({ ...options, services }, { stack }));
     plans.set(name, plan);
     // What the lab gives a host before any step: its image, its name and its addresses.
     const { addresses, role } = JSON.parse(
@@ -84,6 +86,8 @@ for (const place of [...HOSTS, ...COMPUTES]) {
     const missing = documentsOn(plan, host)
       .filter(({ step }) => step.stage === "install")
       .flatMap(({ params }) => params!.packages as string[])
+      // A host installs it with Barbican.
+      .filter((each) => each !== "swtpm-tools")
       .filter(
         (each) =>
           image.run(`dpkg-query -W -f '\${db:Status-Abbrev}' ${each} | grep -q ^ii`).status !== 0,
