@@ -179,7 +179,7 @@ restart_units() {
   since=$(date +%s)
   for unit in "${reload[@]}"; do systemctl reload "$unit" || fail "expected $unit to reload, got: $(unit_problem "$unit")"; done
   for unit in "${reload_all[@]}"; do systemctl kill --kill-whom=main --signal=HUP "$unit"; done
-  for unit in "${reload[@]}" "${reload_all[@]}"; do wait_for 120 "new workers of $unit" workers_since "$unit" "$since"; done
+  for unit in "${reload[@]}" "${reload_all[@]}"; do wait_for "$START_SECONDS" "new workers of $unit" workers_since "$unit" "$since"; done
   if ((${#restart[@]})); then
     # Some units may start only so many times in half an hour: Ceph's OSDs three times.
     systemctl reset-failed "${restart[@]}" 2>/dev/null || true

@@ -15,4 +15,5 @@ ensure_type() {
 }
 
 wait_for "$START_SECONDS" Keystone keystone_token "$(param identity)" manila manila service
+wait_for "$START_SECONDS" "Manila's share types" types --output /dev/null
 with_cluster_lock share-type ensure_type
