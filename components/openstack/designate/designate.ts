@@ -74,8 +74,13 @@ const api = apiService({
     oslo_messaging_rabbit: rabbitSection(),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     "service:mdns": { listen: `${host.addresses.management}:${MDNS_PORT}` },
-    // A change is done when most name servers have it.
-    "service:worker": { threshold_percentage: 51 },
+    "service:worker": {
+      // A change stays PENDING until the last attempt at a dead controller: a minute, instead of four.
+      poll_max_retries: 3,
+      poll_retry_interval: 10,
+      // It is done when most name servers have it.
+      threshold_percentage: 51,
+    },
     "storage:sqlalchemy": databaseSection(cloud, "designate"),
   }),
 });
