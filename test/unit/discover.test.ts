@@ -103,6 +103,7 @@ kolla_external_vip_interface: bond0.115
 network_interface: bond0.110
 neutron_external_interface: eno3,eno4
 enable_octavia: "yes"
+enable_manila: "yes"
 enable_magnum: "no"
 enable_heat: no
 cinder_backend_ceph: yes
@@ -151,7 +152,11 @@ test("kolla-ansible's files give a stack that lacks only keys and BMCs, and a li
   const cloud = parsedCloud(options, "site");
   t.deepEqual(
     [cloud.services, cloud.vips, cloud.hosts[2]!.roles],
-    [["barbican"], { internal: "10.20.0.9", public: "192.0.2.10" }, ["controller", "network"]],
+    [
+      ["barbican", "octavia"],
+      { internal: "10.20.0.9", public: "192.0.2.10" },
+      ["controller", "network"],
+    ],
   );
   t.like(cloud.ceph.external, { monitors: ["10.20.2.41"], pools: { volumes: "disks" } });
   t.like(cloud.hosts[2], {
@@ -160,7 +165,7 @@ test("kolla-ansible's files give a stack that lacks only keys and BMCs, and a li
   });
   t.regex(
     report,
-    /features: octavia\n.*options: docker_registry_password\n.*: network_interface\n.*: mon01, mon02\n/,
+    /features: manila\n.*options: docker_registry_password\n.*: network_interface\n.*: mon01, mon02\n/,
   );
   t.notRegex(text + report, /hidden/);
   t.deepEqual(await fromKolla(t, KOLLA, (each) => `\ufeff${each.replaceAll("\n", " \r\n")}`), {

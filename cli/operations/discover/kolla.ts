@@ -3,7 +3,7 @@ import { isIPv4 } from "node:net";
 import * as path from "node:path";
 import { parse } from "yaml";
 import type { Role } from "../../../components/config";
-import { optionalServices } from "../../../components/config/catalogue";
+import { optionalServices, SERVICE_OPTIONS } from "../../../components/config/catalogue";
 import { formatAddress, formatCidr, parseCidr } from "../../../components/config/network";
 import { contains } from "../../../components/config/spans";
 import { readText } from "../../../components/config/yaml";
@@ -246,8 +246,11 @@ export class Kolla {
     if (region) draft.set("region", region);
     draft.set(
       "services",
-      optionalServices.filter((name) =>
-        this.isOn(`enable_${name}`, name === "heat" ? "yes" : "no"),
+      // kolla-ansible deploys no Ceph.
+      optionalServices.filter(
+        (name) =>
+          !("needsOwnCeph" in SERVICE_OPTIONS[name]) &&
+          this.isOn(`enable_${name}`, name === "heat" ? "yes" : "no"),
       ),
     );
     if (this.isOn("neutron_ovn_distributed_fip")) draft.set("neutron.distributedFloatingIps", true);
