@@ -14,7 +14,7 @@ import { LEAST_LIMIT, report } from "../../plan/report/markdown";
 import { withoutSecrets } from "../../cli/project/room";
 import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
-import { development } from "./support/clouds";
+import { development, five } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { temporaryFolder } from "./support/runner";
 
@@ -395,6 +395,8 @@ test.serial(
       await planOf(options),
       await planOf({
         ...readStackFile("Pulumi.laptop.yaml"),
+        services: ["heat"],
+        tls: five.options.tls,
         ldap: { urls: ["ldaps://example.org"], users: "dc=org", authority },
         openid: { issuer: "https://example.org", clientId: "cloud", authority },
         volumeBackends: [{ name: "nfs", driver: "nfs.Driver" }],

@@ -103,8 +103,10 @@ test("the resources of the registration are those of the catalogue", (t) => {
   for (const [plan, each] of planned()) {
     const cloud = cloudOf(each);
     const registered = servicesIn(cloud).flatMap(({ name, frontends = [] }) =>
-      frontends.flatMap(({ endpoint, name: api }) =>
-        endpoint && name !== "keystone" ? [{ api, name }] : [],
+      frontends.flatMap(({ endpoint, name: api, secondEndpoint: second }) =>
+        endpoint && name !== "keystone"
+          ? [{ api, name }, ...(second ? [{ api: `${api}-${second.type}`, name }] : [])]
+          : [],
       ),
     );
     const names = plan.resources
@@ -139,6 +141,7 @@ test("a lab has its hosts, and an image for each mixture of roles", (t) => {
       .map(({ name }) => name)
       .sort(),
     [
+      "content-file-debian-13",
       "content-guest",
       "lab-disk-ctl1",
       "lab-disk-ctl2",

@@ -191,6 +191,7 @@ withTempest("tempest knows every option of tempest.conf, and reads what was mean
 import configparser, json
 from tempest import config
 file = configparser.RawConfigParser(strict=False)
+file.optionxform = str
 file.read("tempest.conf")
 c = config.CONF
 c.compute
