@@ -1,5 +1,5 @@
 import { secret } from "../../core/render";
-import type { Service } from "../../core/service";
+import type { Service, ServiceFiles } from "../../core/service";
 import { apiService } from "../api";
 import {
   accountSection,
@@ -85,7 +85,8 @@ const service = apiService({
       Object.entries(accountSection(cloud, "heat")).filter(([key]) => !key.startsWith("project_")),
     ),
   }),
-  files: ({ tls }) => (tls?.authority ? { [AUTHORITY]: { content: tls.authority } } : {}),
+  files: ({ tls }): ServiceFiles =>
+    tls?.authority ? { [AUTHORITY]: { content: tls.authority } } : {},
   paths: [AUTHORITY],
   directories: { "/var/lib/heat/tmp": { owner: "heat", group: "heat", mode: "0750" } },
   schema: ["heat-manage db_sync"],
