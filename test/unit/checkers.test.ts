@@ -396,7 +396,10 @@ print("started", *started)
 
 checked("nova-compute starts no server that is on another host", (t) => {
   const { image } = subjectOf(COMPUTES[0]!);
-  const { output, status } = image.run("python3 - 2>/dev/null", POWER_ON);
+  const { output, status } = image.run(
+    "cd /usr/local/lib/openstack-ha && python3 - 2>/dev/null",
+    POWER_ON,
+  );
   t.is(status, 0, output);
   t.is(output, "refused elsewhere\nstarted here\n");
   // Nova's own, which calls it.
@@ -431,7 +434,7 @@ const OSLO_FILES: readonly OsloFile[] = [
     file: "/etc/glance/glance-api.conf",
     places: HOSTS,
     namespaces: ["glance.api"],
-    unlisted: /^(?:glance_store|os_glance_\w+|rbd)\//,
+    unlisted: /^(?:glance_store|image_import_opts|os_glance_\w+|rbd)\//,
   },
   {
     file: "/etc/keystone/keystone.conf",
