@@ -11,7 +11,15 @@ import {
   type StagePlan,
   tcp,
 } from "../core/service";
-import { daemonUnit, dropIn, PERSISTENT, uwsgiDropIn, type Uwsgi, uwsgiIni } from "./oslo";
+import {
+  daemonCommand,
+  daemonUnit,
+  dropIn,
+  PERSISTENT,
+  type Uwsgi,
+  uwsgiDropIn,
+  uwsgiIni,
+} from "./oslo";
 import { hostUrl } from "../core/url";
 
 /** OpenStack's release. Another one changes the schemas of its databases; a security update of a package doesn't. */
@@ -86,11 +94,7 @@ export function apiService(args: ApiServiceArgs): Service {
   const ownUnits = [...programs.map(({ unit }) => unit), ...daemons];
   const units = [...ownUnits, ...daemonsWithoutUnit].map((unit) => `${unit}.service`).sort();
   const command = (daemon: string): string =>
-    [
-      `/usr/bin/${daemon}`,
-      ...[conf, ...Object.keys(moreConf)].map((file) => `--config-file ${file}`),
-      `--log-file /var/log/${name}/${daemon}.log`,
-    ].join(" ");
+    daemonCommand(name, daemon, [conf, ...Object.keys(moreConf)]);
 
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };

@@ -133,6 +133,15 @@ export function keyManagerSections(cloud: Cloud): IniSections {
     : {};
 }
 
+/** How a daemon of Debian's starts, with its log in the folder of its service. */
+export function daemonCommand(service: string, daemon: string, files: readonly string[]): string {
+  return [
+    `/usr/bin/${daemon}`,
+    ...files.map((file) => `--config-file ${file}`),
+    `--log-file /var/log/${service}/${daemon}.log`,
+  ].join(" ");
+}
+
 /** Rules in place of a service's own, in the folder that oslo.policy reads. */
 export function policyFile(name: string, rules: Readonly<Record<string, string>>): ServiceFiles {
   const content = lines(...Object.entries(rules).map(([rule, who]) => `"${rule}": "${who}"`));

@@ -3,7 +3,7 @@ import { dropInPath } from "../../core/render";
 import type { Service } from "../../core/service";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
-import { dropIn, PERSISTENT } from "../oslo";
+import { daemonCommand, dropIn, PERSISTENT } from "../oslo";
 
 const NAME = "cinder-backup";
 const POOL = "backups";
@@ -11,7 +11,7 @@ const CINDER_CONF = "/etc/cinder/cinder.conf";
 /** A change of cinder.conf would restart Cinder's other daemons. */
 const CONF = "/etc/cinder/backup.conf";
 const FILES = [CINDER_CONF, CONF, dropInPath(NAME), keyringPath(NAME)];
-const COMMAND = `/usr/bin/${NAME} --config-file ${CINDER_CONF} --config-file ${CONF} --log-file /var/log/cinder/${NAME}.log`;
+const COMMAND = daemonCommand("cinder", NAME, [CINDER_CONF, CONF]);
 
 const check: Check = () => ({
   params: { units: [`${NAME}.service`] },

@@ -4,13 +4,13 @@ import type { Service } from "../../core/service";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { FILE_SYSTEM } from "../../shared/ceph-mds/ceph-mds";
 import { BACKEND } from "../manila/manila";
-import { dropIn, PERSISTENT } from "../oslo";
+import { daemonCommand, dropIn, PERSISTENT } from "../oslo";
 
 const NAME = "manila-share";
 const MANILA_CONF = "/etc/manila/manila.conf";
 const CONF = "/etc/manila/share.conf";
 const FILES = [MANILA_CONF, CONF, dropInPath(NAME), keyringPath("manila")];
-const COMMAND = `/usr/bin/${NAME} --config-file ${MANILA_CONF} --config-file ${CONF} --log-file /var/log/manila/${NAME}.log`;
+const COMMAND = daemonCommand("manila", NAME, [MANILA_CONF, CONF]);
 /** Shares belong to this name, on whichever controller the service runs. */
 const HOST = "controllers";
 
