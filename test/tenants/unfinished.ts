@@ -129,3 +129,17 @@ test.serial(
     for (const command of commands) await t.notThrowsAsync(me.shell(command));
   },
 );
+
+test.serial("unfinished: a volume that a backup still fills gets no error", async (t) => {
+  const id = await (await guests()).volume("restoring");
+  const after = async (sql: string): Promise<string> => {
+    await onHost("mariadb cinder", sql);
+    await age("cinder.volumes");
+    await onHost(END);
+    return onHost("mariadb -N cinder", `SELECT status FROM volumes WHERE id = '${id}'`);
+  };
+  const restoring = `INSERT INTO backups (id, volume_id, restore_volume_id, status, deleted) VALUES ('${id}', '${id}', '${id}', 'restoring', 0);
+    UPDATE volumes SET status = 'creating' WHERE id = '${id}'`;
+  t.is(await after(restoring), "creating");
+  t.is(await after(`DELETE FROM backups WHERE id = '${id}'`), "error");
+});

@@ -14,6 +14,9 @@ UPDATE cinder.${table} SET status = IF(status = 'deleting', 'error_deleting', 'e
   WHERE ${only} AND ${ABANDONED};
 COMMIT;`;
 
+/** cinder-backup fills a volume that is created from a backup, and Cinder keeps no record of that work. */
+const NOT_RESTORING = `NOT EXISTS (SELECT 1 FROM cinder.backups WHERE restore_volume_id = volumes.id AND backups.status = 'restoring')`;
+
 export const unfinished: Unfinished = {
   list: ["volume", "snapshot", "backup"]
     .map(
@@ -25,7 +28,7 @@ export const unfinished: Unfinished = {
   end: [
     end(
       "volumes",
-      "group_id IS NULL AND COALESCE(migration_status, 'success') IN ('success', 'error')",
+      `group_id IS NULL AND COALESCE(migration_status, 'success') IN ('success', 'error') AND ${NOT_RESTORING}`,
     ),
     end("snapshots", "group_snapshot_id IS NULL AND status = 'creating'"),
   ].join("\n"),
