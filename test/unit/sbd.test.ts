@@ -15,7 +15,7 @@ const COMPLETE = `<current_dc with_quorum="true"/>
 const HOST = `
 systemctl() {
   case "$*" in
-    "is-active sbd.service") echo inactive ;;
+    "is-active sbd.service") if [[ -e $2 ]]; then echo active; else echo inactive; fi ;;
     is-active*) [[ -e $3 ]] ;;
     is-enabled*) [[ -e enabled ]] ;;
     enable*) touch enabled; echo enable >>calls ;;

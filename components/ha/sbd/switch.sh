@@ -8,7 +8,8 @@ SBD_PLANNED=/etc/openstack-ha/sbd
 SBD_IN_USE=/etc/default/sbd
 
 sbd_chosen() { [[ $(param fencing) == sbd ]]; }
-sbd_runs() { systemctl is-active --quiet sbd.service; }
+# Not by the exit code, which is 0 where systemd doesn't run.
+sbd_runs() { [[ $(systemctl is-active sbd.service 2>/dev/null) == active ]]; }
 sbd_enabled() { systemctl is-enabled --quiet sbd.service 2>/dev/null; }
 sbd_ended() { [[ $(systemctl is-active sbd.service) == @(inactive|failed) ]]; }
 
