@@ -10,8 +10,9 @@ test("nova-compute drops the requests for a server that has left, and no others"
     image.close();
   });
   image.must("cat >/tmp/program.py", scriptFile("nova-compute/nova-compute.py"));
+  image.must("cat >/tmp/ceph_snapshots.py", scriptFile("nova-compute/ceph_snapshots.py"));
   const said = image.must(
-    "python3 - /tmp/program.py",
+    "PYTHONPATH=/tmp python3 - /tmp/program.py",
     fs.readFileSync(path.join(__dirname, "old_requests.py"), "utf8"),
   );
   t.deepEqual(

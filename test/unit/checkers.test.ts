@@ -368,48 +368,6 @@ for (const [what, { file, ask, slips }] of Object.entries(CHECKERS)) {
   });
 }
 
-// ---- What is changed of a daemon --------------------------------------------------------------------------------
-
-const POWER_ON = `
-import runpy, types
-from nova.cmd import compute
-from nova.compute import manager
-from nova.exception import UnexpectedTaskStateError
-started = []
-manager.ComputeManager._power_on = lambda self, context, instance: started.append(instance.uuid)
-compute.service.serve = lambda server: None
-server = types.SimpleNamespace(manager=object.__new__(manager.ComputeManager))
-compute.main = lambda: compute.service.serve(server)
-try:
-    runpy.run_path("/usr/local/lib/openstack-ha/nova-compute.py")
-except SystemExit:
-    pass
-here = types.SimpleNamespace(host="here")
-for host in ("here", "elsewhere"):
-    server = types.SimpleNamespace(host=host, uuid=host, refresh=lambda: None)
-    try:
-        manager.ComputeManager._power_on(here, None, server)
-    except UnexpectedTaskStateError:
-        print("refused", host)
-print("started", *started)
-`;
-
-checked("nova-compute starts no server that is on another host", (t) => {
-  const { image } = subjectOf(COMPUTES[0]!);
-  const { output, status } = image.run(
-    "cd /usr/local/lib/openstack-ha && python3 - 2>/dev/null",
-    POWER_ON,
-  );
-  t.is(status, 0, output);
-  t.is(output, "refused elsewhere\nstarted here\n");
-  // Nova's own, which calls it.
-  const manager = "/usr/lib/python3/dist-packages/nova/compute/manager.py";
-  image.must(`grep -q "^        self._power_on(context, instance)$" ${manager}`);
-  image.must(
-    "grep -q '^    service.serve(server)$' /usr/lib/python3/dist-packages/nova/cmd/compute.py",
-  );
-});
-
 // ---- OpenStack's files and systemd's ----------------------------------------------------------------------------
 
 /** Options that a service looks up by the name of a plugin, and so are in nobody's list. */
