@@ -186,3 +186,6 @@ config:
       - {name: m1.medium, vcpus: 2, ramMiB: 4096, diskGiB: 40}
       - {name: m1.large, vcpus: 4, ramMiB: 8192, diskGiB: 80}
     quotas: {instances: 100, cores: 400, ramMiB: 819200, volumes: 200, gigabytes: 4000, floatingips: 50}
+  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
+  openstack-ha:monitoring: {enabled: true}
+  openstack-ha:time: {enabled: true}

@@ -171,7 +171,8 @@ command("dashboard", "print the dashboard's address and login");
 command("credentials", "write the files that give access to the cloud, and list them");
 
 program.commandsGroup("Look:");
-command("status", "check every service on every host")
+command("status", "show what needs attention, and check every service on every host")
+  .option("--all", "in a large cloud too, show every host and every line")
   .option("--wait <seconds>", "wait until all are healthy", wholeNumber, 0)
   .option(...JSON_);
 command("drift [name...]", "find what changed on the hosts and in the API since the last up")
@@ -183,13 +184,50 @@ command(
   "explain <name>",
   "what a service, host, step or resource is, and what depends on it",
 ).option("--plan <file>", PLAN);
-command("logs <host> <service>", "print the log of a service that status lists").option(
-  "-f, --follow",
-  "follow the log",
+command("logs [host] [service]", "print the log of a service that status lists, or of one request")
+  .option("-f, --follow", "follow the log")
+  .addOption(
+    new Option("--request <id>", "its lines from all services and hosts").conflicts("follow"),
+  );
+command("monitoring", "print the address and login of the overview with graphs and alerts").option(
+  "--export <folder>",
+  "write files for your own Prometheus and Grafana instead",
 );
 command("ssh <host> [command...]", "log in to a host, or run a command there").passThroughOptions();
 
 program.commandsGroup("Operate:");
+command(
+  "update",
+  "record the hosts' package updates in the stack, for review and the next up",
+).option("--to <time>", "the state of Debian's archive, such as 2026-12-01 (default: now)");
+const FROM = [
+  "--from <repository>",
+  "how this machine reaches it (default: backup.repository)",
+] as const;
+command("backup", "back up the control plane and the stack's state now")
+  .addOption(
+    new Option("--check", "restore the newest backup into a throw-away server instead").conflicts([
+      "list",
+      "password",
+      "publicKey",
+    ]),
+  )
+  .addOption(new Option("--list", "list the backups").conflicts(["password", "publicKey"]))
+  .addOption(new Option(...FROM).implies({ list: true }))
+  .addOption(
+    new Option("--password", "print the password that encrypts them").conflicts("publicKey"),
+  )
+  .option("--public-key", "print the key that an SFTP server has to accept");
+command("restore [backup]", "reinstall all controllers from a backup, by default the newest")
+  .option("--state", "restore only the stack's state, into an empty one")
+  .addOption(
+    new Option(
+      "--compare",
+      "only list the servers and volumes that differ from the databases",
+    ).conflicts("state"),
+  )
+  .option(...FROM)
+  .option(...YES);
 const host = group("host", "drain, activate, reboot or replace a host");
 command(
   "drain <name>",

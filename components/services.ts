@@ -27,6 +27,15 @@ import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
 import { placement } from "./openstack/placement/placement";
 import type { Service } from "./core/service";
 import { unfinished } from "./openstack/unfinished/unfinished";
+import { backup } from "./operations/backup/backup";
+import { exporters } from "./operations/exporters/exporters";
+import { housekeeping } from "./operations/housekeeping/housekeeping";
+import { logs } from "./operations/logs/logs";
+import { mariadbExporter } from "./operations/mariadb-exporter/mariadb-exporter";
+import { prometheus } from "./operations/prometheus/prometheus";
+import { restore } from "./operations/restore/restore";
+import { time } from "./operations/time/time";
+import { updates } from "./operations/updates/updates";
 import { cephMds } from "./shared/ceph-mds/ceph-mds";
 import { ceph } from "./shared/ceph/ceph";
 import { cephClient } from "./shared/ceph-client/ceph-client";
@@ -77,6 +86,15 @@ const ALL = {
   "nova-compute": novaCompute,
   "instance-ha": instanceHa,
   "neutron-metadata": neutronMetadata,
+  housekeeping,
+  time,
+  logs,
+  updates,
+  backup,
+  restore,
+  exporters,
+  "mariadb-exporter": mariadbExporter,
+  prometheus,
 };
 
 export type ServiceName = keyof typeof ALL;

@@ -33,6 +33,9 @@ config:
   openstack-ha:neutron: {nameservers: [203.0.113.2]}
   # An example without a key. Replace it: docs/bare-metal.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
+  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
+  openstack-ha:monitoring: {enabled: true}
+  openstack-ha:time: {enabled: true}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:
     - name: node1

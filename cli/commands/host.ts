@@ -1,5 +1,7 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
-import { reboot } from "../operations/reboot";
+import { OpenStack } from "../../components/access/openstack";
+import { reboot } from "../../components/guards/reboot";
+import { stackOutputs } from "../project/state";
 import { diskReplacement } from "../operations/replace-disk";
 import { stackCloud } from "../project/stack";
 import { announce, knownHost } from "../terminal";
@@ -22,7 +24,8 @@ export async function run(
   const cloud = stackCloud(stack);
   announce(cloud);
   const hosts = names.map((name) => knownHost(cloud, name));
-  await reboot(cloud, hosts, (text) => {
+  const login = (): Promise<OpenStack> => OpenStack.admin(stackOutputs(stack));
+  await reboot(cloud, hosts, login, (text) => {
     console.log(text);
   });
   return 0;

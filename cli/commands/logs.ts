@@ -1,5 +1,8 @@
+import { needHostFiles } from "../../components/access/ssh";
 import { asRoot } from "../../components/core/document";
 import { SERVICES } from "../../components/services";
+import { followRequest, requestId } from "../operations/request";
+import { FOUND_PROBLEM } from "../program";
 import { stackCloud } from "../project/stack";
 import { knownHost } from "../terminal";
 import { run as ssh } from "./ssh";
@@ -13,20 +16,36 @@ const FOLDERS: Readonly<Record<string, string>> = {
   "ovn-chassis": "ovn",
 };
 const UNITS: Readonly<Record<string, readonly string[]>> = {
+  backup: ["openstack-job-backup"],
+  exporters: ["prometheus-node-exporter", "openstack-job-checks"],
   horizon: ["apache2"],
+  housekeeping: ["logrotate", "openstack-job-purge"],
   "instance-ha": ["openstack-ha-instances"],
+  logs: ["openstack-ha-logs"],
+  "mariadb-exporter": ["prometheus-mysqld-exporter"],
   "neutron-metadata": ["neutron-ovn-metadata-agent"],
   "ovn-chassis": ["ovn-controller"],
   pacemaker: ["pacemaker", "corosync", "sbd", "openstack-ha-external"],
+  time: ["chrony"],
   watchdog: ["openstack-ha-watchdog"],
 };
 
+interface Options {
+  readonly follow?: boolean;
+  readonly request?: string;
+}
+
 export function run(
   stack: string,
-  { follow }: { readonly follow?: boolean },
-  host: string,
-  service: string,
+  { follow, request }: Options,
+  host?: string,
+  service?: string,
 ): Promise<number> {
+  if (request !== undefined && host === undefined) return printRequest(stack, requestId(request));
+  if (request !== undefined || host === undefined || service === undefined)
+    throw new Error(
+      "expected a host and a service, or only --request. Fix: ./cloud logs HOST SERVICE",
+    );
   const names = SERVICES.map(({ name }) => name);
   if (!names.includes(service))
     throw new Error(`expected a service, got ${service}. Fix: choose from ${names.join(", ")}`);
@@ -38,4 +57,14 @@ export function run(
     : `journalctl --no-pager -n 100 ${units}; tail -n 100 ${files}; true`;
   const printLogs = asRoot(knownHost(stackCloud(stack), host), `sh -c "${command}" 2>/dev/null`);
   return ssh(stack, {}, host, [printLogs]);
+}
+
+async function printRequest(stack: string, id: string): Promise<number> {
+  const cloud = stackCloud(stack);
+  needHostFiles(stack);
+  const { lines, problems } = await followRequest(cloud, id);
+  for (const line of lines) console.log(line);
+  for (const problem of problems) console.error(`warning: lines may be missing from ${problem}`);
+  if (lines.length === 0) console.error(`no log has ${id}`);
+  return lines.length === 0 || problems.length > 0 ? FOUND_PROBLEM : 0;
 }

@@ -18,3 +18,6 @@ config:
       - {name: local, uri: "qemu:///system"}
     # That of libvirt, which asks the machine's.
     nameservers: [10.85.3.1]
+  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
+  openstack-ha:monitoring: {enabled: true}
+  openstack-ha:time: {enabled: true}

@@ -84,6 +84,23 @@ export async function checkOnHost(
 }
 
 /**
+ * Have a host apply a document outside of Pulumi's plan. Returns the lines of its script's `output`.
+ * @throws HostError
+ */
+export async function applyOnHost(
+  stack: string,
+  host: Pick<HostConfig, "name" | "ssh">,
+  document: object,
+  limitSeconds: number,
+): Promise<string[]> {
+  const answer = await onHost(stack, host, RUNNER, {
+    input: JSON.stringify(document),
+    limitSeconds,
+  });
+  return answer.trimEnd().split("\n").slice(1);
+}
+
+/**
  * Standard output of a command on a host, run as root.
  * @throws HostError
  */

@@ -17,6 +17,12 @@ import { options as nova } from "../openstack/nova/options";
 import { options as objectStorage } from "../openstack/object-storage/options";
 import { options as octavia } from "../openstack/octavia/options";
 import { options as placement } from "../openstack/placement/options";
+import { options as backup } from "../operations/backup/options";
+import { options as exporters } from "../operations/exporters/options";
+import { options as housekeeping } from "../operations/housekeeping/options";
+import { options as logs } from "../operations/logs/options";
+import { options as time } from "../operations/time/options";
+import { options as updates } from "../operations/updates/options";
 import { options as ceph } from "../shared/ceph/options";
 import { options as mariadb } from "../shared/mariadb/options";
 import { options as memcached } from "../shared/memcached/options";
@@ -54,6 +60,12 @@ export const SERVICE_OPTIONS = {
   "nova-compute": novaCompute,
   "instance-ha": instanceHa,
   "neutron-metadata": neutronMetadata,
+  housekeeping,
+  time,
+  logs,
+  updates,
+  backup,
+  exporters,
 };
 
 type All = typeof SERVICE_OPTIONS;

@@ -3,6 +3,7 @@ import type { z } from "zod";
 import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
 import type { Layout, PhysicalNetwork } from "./layout";
+import type { UpdateRecord } from "./update-record";
 
 /** What the rest of the program knows about a stack's configuration. */
 
@@ -130,6 +131,8 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly networks: Readonly<Record<NetworkName, Network>>;
   /** Undefined: in clear. */
   readonly tls?: TlsOptions;
+  /** What `updates.record` says. */
+  readonly update?: UpdateRecord;
   /** By id. */
   readonly hosts: readonly HostConfig[];
   readonly lab: DeepReadonly<Settings["lab"]> & {

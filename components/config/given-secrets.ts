@@ -7,16 +7,34 @@ export function backendSecret(backend: string, option: string): string {
   return `volume-${backend}-${hyphenated(option)}`;
 }
 
+export type Receiver = Cloud["monitoring"]["receivers"][number];
+
+/** Undefined if the stack file says all. */
+export function receiverSecret({ name, type, url, user }: Receiver): string | undefined {
+  return (type === "email" ? user : !url) ? `alert-${name}` : undefined;
+}
+
 export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
 
-interface Users extends Partial<Pick<Cloud, "ldap" | "openid" | "volumeBackends">> {
+interface Users extends Partial<
+  Pick<Cloud, "backup" | "ldap" | "monitoring" | "openid" | "volumeBackends">
+> {
   readonly ceph?: Pick<Cloud["ceph"], "external">;
 }
 
 /** Those that a cloud needs, besides the passwords of BMCs. */
-export function givenSecrets({ ceph, ldap, openid, volumeBackends = [] }: Users): string[] {
+export function givenSecrets({
+  backup,
+  ceph,
+  ldap,
+  monitoring,
+  openid,
+  volumeBackends = [],
+}: Users): string[] {
   return [
     ...(ceph?.external ? CEPH_KEYS : []),
+    ...(backup?.accessKey ? ["backup-s3"] : []),
+    ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),
     ...(openid ? ["openid-client"] : []),
     ...volumeBackends.flatMap(({ name, secrets }) =>

@@ -34,6 +34,7 @@ import {
   shapeOf,
 } from "./layout";
 import { withAuthority } from "./login";
+import { parseRecord } from "./update-record";
 
 const BMC_PORTS = { ipmi: 623, redfish: 443 } as const;
 
@@ -168,6 +169,9 @@ function complete(
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
     ...(settings.ldap && { ldap: withAuthority(settings.ldap, texts) }),
     ...(settings.openid && { openid: withAuthority(settings.openid, texts) }),
+    ...(settings.backup && { backup: withAuthority(settings.backup, texts) }),
+    ...(settings.logs && { logs: withAuthority(settings.logs, texts) }),
+    ...(settings.updates.record && { update: parseRecord(texts[settings.updates.record]!) }),
     hosts: settings.hosts
       .map((host) => hostConfig(host, bases, settings, shape))
       .sort((a, b) => a.id - b.id),

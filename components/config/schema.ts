@@ -9,6 +9,7 @@ import {
   dnsName,
   flag,
   groupName,
+  hostKey,
   integer,
   label,
   text,
@@ -94,36 +95,6 @@ const bmcProtocol = (description: string) =>
 
 const cipher = (description: string) =>
   integer(1, 17).describe(`IPMI cipher suite, as \`ipmitool -C\` takes it. ${description}`);
-
-/** A public key is fields, each after its length in four bytes; the first is its kind (RFC 4253, 6.6). */
-function isWholeKey(line: string): boolean {
-  const [kind = "", base64 = ""] = line.split(" ");
-  const bytes = Buffer.from(base64, "base64");
-  const fields: Buffer[] = [];
-  let at = 0;
-  while (at + 4 <= bytes.length) {
-    const end = at + 4 + bytes.readUInt32BE(at);
-    fields.push(bytes.subarray(at + 4, end));
-    at = end;
-  }
-  return at === bytes.length && fields.length > 1 && fields[0]?.toString() === kind;
-}
-
-const hostKey = text(
-  /^(?:ssh-ed25519|ecdsa-sha2-nistp(?:256|384|521)|ssh-rsa) [A-Za-z0-9+/]+={0,2}(?: .*)?$/,
-  "is not an SSH host key",
-  "set type and key, as `ssh-keyscan -t ed25519 HOST` shows them, and compare with the host's console",
-  // ssh-keyscan prints the host before the key, and a .pub file has a comment after it.
-  (line) => line.replace(/^(?:\S+\s+)?((?:ssh|ecdsa)-\S+)\s+(AAAA\S+)(?:[ \t].*)?$/, "$1 $2"),
-)
-  .refine(isWholeKey, {
-    error:
-      "the key is incomplete, or of another type; copy the whole line, as `ssh-keyscan -t ed25519 HOST` shows it",
-  })
-  .meta({
-    description: "The SSH server's public host key, which identifies the host.",
-    examples: ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJ0K..."],
-  });
 
 export const portNames = [...networkNames, "provider"] as const;
 

@@ -5,6 +5,7 @@ import { checkFencing } from "./fencing";
 import { checkImages } from "./images";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
+import { checkOperations } from "./operations";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
 import { minimumSeedLength, networkNames } from "./schema";
 import { checkPlacement, isRemovable } from "./storage";
@@ -49,6 +50,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkPasswordHashes(candidate, report);
   checkTls(candidate, report);
   checkLogin(candidate, report, warn);
+  checkOperations(candidate, report);
   checkSecrets(candidate, report);
   checkFormer(candidate, report);
   return { mistakes, warnings };

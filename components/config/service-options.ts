@@ -45,7 +45,7 @@ export interface SecretEntry {
   /** The name is a family: one secret for each host, rotation or name from the options, named `<name>-<host>` or `<name>-<n>`. */
   readonly per?: "host" | "name" | "rotation";
   /** Another system knows it, so the operator has to set it. Any text will do: hosts get it quoted for this kind of file. */
-  readonly given?: "apache" | "oslo";
+  readonly given?: "alone" | "apache" | "oslo";
   /** It can't be rotated yet: what it opens or encrypts would keep the old one. */
   readonly fixed?: true;
   /** The family whose public halves these are; they have its versions. */

@@ -33,20 +33,20 @@ export function withFiles(raw: Options, folder = process.cwd(), edited?: unknown
   return {
     ...source,
     raw: all.options,
-    texts: certificates(all.options, folder),
+    texts: namedFiles(all.options, folder),
     mistakes: [...own.mistakes, ...source.mistakes, ...all.mistakes],
     warnings: [...own.warnings, ...all.warnings],
   };
 }
 
 /** What cannot be read is named by the rules, as missing. */
-function certificates(
-  { ldap, openid, tls }: Readonly<Record<string, unknown>>,
+function namedFiles(
+  { backup, ldap, logs, openid, tls, updates }: Readonly<Record<string, unknown>>,
   folder: string,
 ): Record<string, string> {
-  const paths = [tls, ldap, openid]
+  const paths = [tls, ldap, openid, backup, logs, updates]
     .filter(isMap)
-    .flatMap((each) => [each.certificate, each.authority])
+    .flatMap((each) => [each.certificate, each.authority, each.record])
     .filter((value) => typeof value === "string");
   return Object.fromEntries(
     paths.flatMap((name) => {

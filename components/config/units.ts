@@ -18,8 +18,9 @@ const QUANTITIES: readonly (readonly Unit[])[] = [
     { written: /^ms$/, size: 1, option: /Ms$|^token$/ },
     { written: /^(?:s|sec|seconds?)$/, size: 1000, option: /Seconds$/ },
     { written: /^(?:m|min|minutes?)$/, size: 60_000, option: /Minutes$/ },
-    { written: /^(?:h|hours?)$/, size: 3_600_000 },
-    { written: /^(?:d|days?)$/, size: 86_400_000 },
+    { written: /^(?:h|hours?)$/, size: 3_600_000, option: /Hours$/ },
+    { written: /^(?:d|days?)$/, size: 86_400_000, option: /Days$/ },
+    { written: /^(?:w|weeks?)$/, size: 604_800_000, option: /Weeks$/ },
   ],
   [{ written: /^%$/, size: 1, option: /Percent$/ }],
 ];

@@ -125,7 +125,7 @@ export interface DocumentArgs extends StepContent {
 /** Scripts of all services, then those of each service in its own folder. */
 const FOLDERS = [
   "scripts",
-  ...["hosts", "ha", "shared", "openstack"].map((layer) => `components/${layer}`),
+  ...["hosts", "ha", "shared", "openstack", "operations"].map((layer) => `components/${layer}`),
 ].map((folder) => path.join(PACKAGE, folder));
 /**
  * Seconds for a step that may wait for its turn while the other hosts take theirs: a service has 60 s to be healthy elsewhere

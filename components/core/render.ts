@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { stringify } from "yaml";
 import type { Cloud } from "../config";
 
 /** Rendering of configuration files: pure, sorted where the format does not care, and so equal for equal input. */
@@ -37,6 +38,10 @@ export function merged(all: readonly IniSections[]): IniSections {
 /** Lines below the header MANAGED. */
 export function lines(...content: readonly string[]): string {
   return `${[MANAGED, ...content].join("\n")}\n`;
+}
+
+export function yaml(value: object): string {
+  return `${MANAGED}\n${stringify(value, { aliasDuplicateObjects: false, lineWidth: 0, version: "1.1" })}`;
 }
 
 export function unitPath(unit: string): string {
@@ -106,6 +111,8 @@ export const QUOTED = {
   // Apache has no escape for ${NAME}, so the two are kept apart by a variable that is empty.
   apache: (text: string): string =>
     `"${text.replace(/["\\]/g, "\\$&").replaceAll("${", () => "$${NOTHING}{")}"`,
+  // The file has nothing else.
+  alone: (text: string): string => text,
   // oslo.config removes the outer quotes, and would replace $NAME.
   oslo: (text: string): string => `"${text.replace(/\$/g, "\\$")}"`,
 };

@@ -2,6 +2,7 @@ import type { ServiceName } from "../services";
 import type { Cloud, HostConfig, Role } from "../config";
 import type { Check, FileSpec, Stage, StepContent } from "./document";
 import type { Host } from "../hosts/host";
+import type { Operations } from "./operations";
 import type { IniSections } from "./render";
 import type { Tempest } from "./tempest";
 
@@ -37,6 +38,8 @@ export interface Frontend {
    * last. Requests that don't fit HAProxy's buffer (15 kB) are refused.
    */
   readonly slots?: (cloud: Cloud) => number;
+  /** For a server without a login of its own: HAProxy asks for the user admin, with this secret. */
+  readonly password?: string;
   /** What Keystone's catalogue says of it. */
   readonly endpoint?: Endpoint;
   /** For clients that look for another type at the same port. */
@@ -178,7 +181,7 @@ export interface StagePlan {
  */
 export interface Service {
   readonly name: string;
-  readonly layer: "hosts" | "ha" | "shared" | "openstack";
+  readonly layer: "hosts" | "ha" | "shared" | "openstack" | "operations";
   /** It runs on hosts with any of these roles. */
   readonly roles: readonly Role[];
   /** A drained host doesn't run it. */
@@ -211,6 +214,7 @@ export interface Service {
   /** What `./cloud verify` has to know of it. */
   readonly tempest?: Tempest | undefined;
   readonly unfinished?: Unfinished;
+  readonly operations?: Operations | undefined;
   readonly inCeph?: InCeph;
   /** Pacemaker runs the unit of its name on one controller. */
   readonly single?: true;

@@ -5,6 +5,24 @@ export function plural(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }
 
+/** `a, b, c and 7 more`. */
+export function some(items: readonly string[], most = 5): string {
+  const more = items.length - most;
+  return items.slice(0, most).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+/** A line that users may have written a part of, without what would control a terminal. */
+export function printable(line: string): string {
+  return line.replace(/\p{Cc}/gu, " ");
+}
+
+/** The items by their keys, in the order of the first of each. */
+export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
+  const groups = new Map<string, T[]>();
+  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
+  return [...groups.values()];
+}
+
 /** Rows as lines, with columns as wide as their widest cells. */
 export function columns(rows: readonly (readonly string[])[]): string[] {
   const widths = widthsOf(rows);

@@ -1,11 +1,10 @@
 import { setTimeout } from "node:timers/promises";
 import type { Service } from "../core/service";
 import { servicesOf } from "../services";
-import { stepDocument } from "../core/step";
+import { CHECK_SECONDS, healthTask } from "../core/checks";
+import { taskDocument } from "../core/jobs";
 import { type Cloud, type HostConfig, presentHosts } from "../config";
-import { Secrets } from "../secrets";
 import { checkOnHost } from "../access/ssh";
-import { table as textTable } from "../core/text";
 import { clockOffsets, wrongClocks } from "./clocks";
 
 /**
@@ -13,8 +12,6 @@ import { clockOffsets, wrongClocks } from "./clocks";
  * service ends with (verify.sh of each service).
  */
 
-/** Seconds that a host has for all of its checks. */
-const TIMEOUT = 60;
 const REPEAT_SECONDS = 2;
 
 export interface Health {
@@ -34,12 +31,13 @@ export async function healthWithin(
   cloud: Cloud,
   seconds: number,
   print?: (line: string) => void,
+  isWanted?: Parameters<typeof cloudHealth>[1],
 ): Promise<Health[]> {
   const start = Date.now();
   const hasTime = (): boolean => Date.now() < start + 1000 * seconds;
   let printed = "";
   for (;;) {
-    const health = await cloudHealth(cloud);
+    const health = await cloudHealth(cloud, isWanted);
     let failed = health.filter(({ ok }) => !ok);
     if (failed.length === 0 || !hasTime()) return health;
     while (failed.length > 0 && hasTime()) {
@@ -92,23 +90,10 @@ async function hostHealth(
   host: HostConfig,
   entries: readonly Service[],
 ): Promise<Health[]> {
-  // Names and versions of secrets are in the documents, never a value: no seed is needed here.
-  const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
-  const documents = entries.map((entry): unknown => {
-    const document = stepDocument({
-      ...entry.check(cloud, host),
-      script: "lib/verify.sh",
-      service: entry.name,
-      stage: "verify",
-      host,
-      secretsFrom: secrets,
-      timeout: TIMEOUT,
-      timeFactor: cloud.timeFactor,
-    });
-    return JSON.parse(document);
-  });
+  const where = { cloud, host };
+  const documents = entries.map((entry) => taskDocument(where, healthTask(where, entry)));
   try {
-    const results = await checkOnHost(cloud.stack, host, documents, TIMEOUT + 10);
+    const results = await checkOnHost(cloud.stack, host, documents, CHECK_SECONDS + 10);
     return results.map((result) => ({
       service: result.service,
       host: host.name,
@@ -129,50 +114,4 @@ export function problems(health: readonly Health[]): string[] {
   return health
     .filter(({ ok }) => !ok)
     .map(({ detail, host, service }) => `${host} ${service}: ${detail}`);
-}
-
-/** Services down, hosts across. Where the terminal is too narrow, without the details of healthy services. */
-export function table(
-  cloud: Cloud,
-  health: readonly Health[],
-  columns = process.stdout.columns || Number(process.env.COLUMNS) || Infinity,
-): string {
-  const services = [...new Set(health.map((each) => each.service))];
-  const cell = (service: string, host: string): string => {
-    const found = health.find((each) => each.service === service && each.host === host);
-    if (!found) return "";
-    return found.ok ? `ok  ${found.detail}`.trim() : "NOT OK";
-  };
-  const rows = [
-    ["", ...cloud.hosts.map((host) => host.name)],
-    ...services.map((service) => [service, ...cloud.hosts.map((host) => cell(service, host.name))]),
-  ];
-  const lines = textTable(rows);
-  if (
-    lines.some((line) => line.length > columns) &&
-    health.some(({ detail, ok }) => ok && detail)
-  ) {
-    const brief = health.map((each) => (each.ok ? { ...each, detail: "" } : each));
-    return table(cloud, brief, columns);
-  }
-  const failed = health.filter((each) => !each.ok);
-  return [
-    ...lines,
-    "",
-    failed.length === 0
-      ? `all ${health.length} checks passed`
-      : `${failed.length} of ${health.length} checks failed:`,
-    ...problemLines(cloud, failed),
-  ].join("\n");
-}
-
-/** A host that does not answer is one line, not one a check. */
-function problemLines(cloud: Cloud, failed: readonly Health[]): string[] {
-  return cloud.hosts.flatMap((host) => {
-    const here = failed.filter((each) => each.host === host.name);
-    const [first] = here;
-    return first && here.length > 1 && here.every((each) => each.detail === first.detail)
-      ? [`  ${host.name}: ${first.detail} (all ${here.length} checks)`]
-      : problems(here).map((line) => `  ${line}`);
-  });
 }

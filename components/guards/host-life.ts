@@ -1,3 +1,4 @@
+import { restoreOf } from "../config/restore";
 import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
@@ -23,12 +24,14 @@ export interface HostLife {
   /** What must not be done, each with what to do. */
   readonly refusals: readonly string[];
   readonly rebuilt: readonly HostConfig[];
+  /** Those of them that begin with a backup, if any. */
+  readonly restored?: readonly HostConfig[];
 }
 
 /** Roles whose hosts decide by majority, or hold what others need. */
 const COUNTED = ["controller", "storage"] as const;
 /** Services that need a majority of the controllers. */
-const BY_MAJORITY: readonly string[] = ["pacemaker", "mariadb", "rabbitmq", "ovn"];
+export const BY_MAJORITY: readonly string[] = ["pacemaker", "mariadb", "rabbitmq", "ovn"];
 
 const JOINS = ". It joins the clusters of the others";
 
@@ -47,7 +50,7 @@ export function knownHosts(resources: readonly ResourceState[]): KnownHost[] {
 /** What a configuration makes of the hosts that there are. Pure. */
 export function hostLife(
   known: readonly KnownHost[],
-  { backend, ceph, hosts }: Pick<Cloud, "backend" | "ceph" | "hosts">,
+  { backend, backup, ceph, hosts }: Pick<Cloud, "backend" | "backup" | "ceph" | "hosts">,
 ): HostLife {
   // A stack that was never deployed, or not with a program that notes its hosts.
   if (known.length === 0) return { lines: [], refusals: [], rebuilt: [] };
@@ -161,7 +164,13 @@ export function hostLife(
           : `hosts: ${host.name} (${roles}) can't be removed: no other host takes over its gateways yet. Fix: put it back`,
     );
   }
-  for (const host of rebuilt) {
+  const restore = restoreOf({ backup, hosts });
+  const restored = rebuilt.filter(({ roles }) => restore && roles.includes("controller"));
+  for (const { name } of restored)
+    lines.push(
+      `${name} is reinstalled from the backup ${restore!.id.slice(0, 8)}: the cloud forgets what is younger`,
+    );
+  for (const host of rebuilt.filter((each) => !restored.includes(each))) {
     const parts = [`${host.name} is reinstalled: the data on its system disk is lost`];
     if (isOnlyController({ hosts }, host)) {
       parts.push("it is the only controller, so OpenStack's databases are lost too");
@@ -196,6 +205,8 @@ export function hostLife(
         `hosts: ${host.name} has rebuild ${host.rebuild}, but ${former.rebuild} is done already. Fix: set it to ${former.rebuild}, or higher to reinstall the host`,
       );
   }
+  // No majority is left that could be lost.
+  if (restored.length > 0) return { lines, refusals, rebuilt, restored };
   const changing = [...rebuilt, ...added].filter(isCounted).map(({ name }) => name);
   // Storage hosts keep their data, so several may be reinstalled: storage-life.ts asks Ceph.
   const controllers = rebuilt.filter(({ roles }) => roles.includes("controller"));
@@ -283,11 +294,12 @@ export async function askAny(
   role: HostConfig["roles"][number],
   stack: string,
   command: string,
+  options: Parameters<typeof onHost>[3] = { limitSeconds: 40 },
 ): Promise<string> {
   const problems: string[] = [];
   for (const host of hosts.filter(({ roles }) => roles.includes(role))) {
     try {
-      return await onHost(stack, host, command, { limitSeconds: 40 });
+      return await onHost(stack, host, command, options);
     } catch (error) {
       problems.push(`${host.name}: ${(error as Error).message}`);
     }

@@ -2,8 +2,9 @@ import * as fs from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { writeCredentials } from "../access/credentials";
 import { OpenStack } from "../access/openstack";
+import { Repository } from "../access/repository";
 import { sshConfig } from "../access/ssh";
-import type { Cloud, Source, StackSecrets } from "../config";
+import { type Cloud, type HostConfig, type Source, type StackSecrets } from "../config";
 import type { StepDocument } from "../core/document";
 import type { Outputs } from "../core/outputs";
 import { scriptPath } from "../core/paths";
@@ -11,17 +12,22 @@ import { collect } from "../core/process";
 import type { State } from "../core/state";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
+import { CONTROL_PLANE } from "../operations/backup/repository";
 import { certificateKey, checkPair } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { firstServers } from "./first-server";
-import { healthWithin, table as healthTable } from "./health";
+import { healthWithin } from "./health";
+import { healthTable } from "./health-table";
 import { type HostLife, hostLife, type KnownHost, knownHosts, objections } from "./host-life";
 import { removeLeftovers } from "./leftovers";
 import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
 import { lostSeed, PHASE, REFUSED } from "./messages";
 import { precheck, table as findingsTable } from "./precheck";
+import { restoreObjections } from "./restore";
+import { Rollout } from "./rollout";
 import { violations } from "./rules";
 import { healthySeconds, type Skippable, skipped } from "./skip";
+import { backUpState } from "./state-backup";
 import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
 import { growthRefusals, stillHasDatabases } from "./one-controller";
@@ -87,6 +93,7 @@ export class Guards {
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
     await this.checkQuorum(outputs);
     await this.repair(outputs);
+    if (this.runs("updates")) await this.update(outputs);
     // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
     if (known.length === 0 && this.runs("health")) writeCredentials(cloud, outputs);
     status(`${PHASE}deploy`);
@@ -103,7 +110,13 @@ export class Guards {
     await pulumi.log.info(writeCredentials(cloud, outputs));
     status(`${PHASE}health`);
     const health = await healthWithin(cloud, this.healthySeconds, status);
-    await pulumi.log.info(healthTable(cloud, health, Number(process.env.COLUMNS) || COLUMNS));
+    await pulumi.log.info(
+      healthTable(cloud, health, { columns: Number(process.env.COLUMNS) || COLUMNS }),
+    );
+    if (cloud.backup)
+      await backUpState(cloud).catch((error: unknown) =>
+        pulumi.log.warn(`the stack's state is not backed up: ${(error as Error).message}`),
+      );
     if (health.some(({ ok }) => !ok))
       throw new Error(
         "the change is applied, but the cloud is not healthy. Fix: see the failed checks, then ./cloud status",
@@ -167,6 +180,7 @@ export class Guards {
     if (life.rebuilt.length + dead.length === 0) return;
     // Those of the last update are better: this one may rotate the keys.
     if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    if (life.restored) return this.checkRestore(life.restored);
     const asked = [
       ...life.rebuilt.map((host) => objections(cloud, host)),
       ...life.rebuilt
@@ -176,6 +190,37 @@ export class Guards {
       ...dead.map((host) => removalObjections(cloud, host, () => this.login(outputs, "internal"))),
     ].map((each) => each.catch((error: unknown) => [(error as Error).message]));
     refuse((await Promise.all(asked)).flat());
+  }
+
+  private async checkRestore(restored: readonly HostConfig[]): Promise<void> {
+    const { cloud, known, life, secrets } = this;
+    if (life.rebuilt.length > restored.length || deadHosts(known, cloud).length > 0)
+      refuse([
+        "other hosts can't be reinstalled or removed during a restore. Fix: set state: absent for them, and do that afterwards",
+      ]);
+    refuse(await restoreObjections(cloud, restored));
+    if (!this.runs("backup")) return;
+    status(`${PHASE}read the backup`);
+    await new Repository(cloud, secrets)
+      .read(cloud.backup!.restore!.id, CONTROL_PLANE)
+      .catch((error: unknown) => {
+        refuse([(error as Error).message]);
+      });
+  }
+
+  /** Before all steps, so that the state has an update only when all hosts have it. */
+  private async update(outputs: Outputs): Promise<void> {
+    const { cloud, life, state } = this;
+    if (!cloud.update) return;
+    const rollout = new Rollout(cloud, state, () => this.login(outputs, "internal"), status);
+    if (rollout.hosts.length === 0) return;
+    if (life.rebuilt.length > 0)
+      refuse([
+        "hosts can't be reinstalled and updated at once. Fix: ./cloud config unset updates.record, and update afterwards",
+      ]);
+    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    status(`${PHASE}update`);
+    await rollout.run();
   }
 
   private async repair(outputs: Outputs): Promise<void> {

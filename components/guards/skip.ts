@@ -5,7 +5,14 @@ import { stretched } from "../core/time";
 const VARIABLE = "OPENSTACK_HA_SKIP";
 
 /** Those that keep quorum and data are not among them. */
-export const SKIPPABLE = ["policies", "precheck", "health", "first-server"] as const;
+export const SKIPPABLE = [
+  "policies",
+  "precheck",
+  "backup",
+  "updates",
+  "health",
+  "first-server",
+] as const;
 
 export type Skippable = (typeof SKIPPABLE)[number];
 

@@ -106,8 +106,13 @@ function to(ports: readonly Port[]): string[] {
 function peersChain(target: Target): string[] {
   const { cloud, host, services } = target;
   const { operators, shareClients, trusted } = cloud.firewall;
+  const { scrapers } = cloud.monitoring;
   const own = services.filter((each) => runsOn({ roles: host.roles }, each));
+  const metrics = own.flatMap(({ operations: { metricsPort } = {} }) =>
+    cloud.monitoring.enabled && metricsPort ? tcp(metricsPort, "metrics") : [],
+  );
   const ports: Port[] = [
+    ...metrics,
     ...own.flatMap((each) => each.ports).filter(({ listens }) => listens !== false),
     { ...tcp(host.ssh.port, "SSH"), peers: "operators" },
   ];
@@ -140,7 +145,9 @@ function peersChain(target: Target): string[] {
     // A wide range must not open ports for servers. One that names only servers does.
     ...from(named(trusted, tenants), "accept"),
     ...forOperators.flatMap((port) => from(named(operators, tenants), `${port} accept`)),
+    ...to(metrics).flatMap((port) => from(named(scrapers, tenants), `${port} accept`)),
     ...from(tenants, `${NEW} drop`),
+    ...to(metrics).flatMap((port) => from(scrapers, `${port} accept`)),
     ...from(trusted, "accept"),
     ...forOperators.flatMap((port) =>
       operators.length > 0 ? from(operators, `${port} accept`) : [`${port} accept`],

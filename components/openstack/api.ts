@@ -45,6 +45,7 @@ interface ApiServiceArgs {
   readonly health: string;
   readonly memoryMiB: number;
   readonly tempest?: Service["tempest"];
+  readonly operations?: Service["operations"];
   readonly packages: readonly string[];
   readonly disabled?: readonly string[];
   readonly needs?: Service["needs"];
@@ -170,6 +171,7 @@ export function apiService(args: ApiServiceArgs): Service {
       cpus: 0.125,
     }),
     tempest: args.tempest,
+    operations: args.operations,
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
     disabled: args.disabled ?? [],

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { loadSecretInputs, type Cloud, type SecretInputs } from "../config";
+import { type Cloud, loadSecretInputs, type SecretInputs, type StackSecrets } from "../config";
 import { remember } from "../config/once";
 import { findSecret, secretCatalogue } from "../config/secret-names";
 import type { SecretEntry } from "../config/service-options";
@@ -127,6 +127,21 @@ const HOST_KEY = "ssh-host-";
 function pairOf(name: string, family: string): string {
   const host = name.replace(/^ssh-known-/, "");
   return `${family}-${host}`;
+}
+
+/** One password or key in clear, for a command or a guard. */
+export function plainSecret(
+  { secretVersions, stack }: SecretsOf,
+  { secrets = {}, seed }: StackSecrets,
+  name: string,
+): string {
+  const [given, entry] = [secrets[name], secretCatalogue[name]!];
+  if (given !== undefined) return given;
+  if (entry.given || seed === undefined)
+    throw new Error(
+      `expected the secret ${name}, got none. Fix: ./cloud ${entry.given ? `config set secrets.${name}` : "up"}`,
+    );
+  return deriveText({ seed, stack, name, version: secretVersions[name] ?? 1 }, entry);
 }
 
 /** Every secret of a cloud in clear, by name: for tools that log in without Pulumi, and tests that search for leaks. */

@@ -5,6 +5,7 @@ import { secretsIn } from "../../components/core/step";
 import { documentOf, nameOf, type Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
 import { ACCOUNT } from "../../components/openstack/registration";
+import { packageUpdates, restores } from "./operations";
 
 /** What of a plan users or operators may notice, in the order in which it happens. Pure. */
 
@@ -27,10 +28,12 @@ export interface Event {
 }
 
 /** What one change does. */
-type Effect = Pick<Event, "what" | "how" | "notice"> &
+export type Effect = Pick<Event, "what" | "how" | "notice"> &
   Partial<Pick<Event, "turns" | "apiCallsMayFail" | "serversPause" | "loses">> & {
     /** For all hosts at once. */
     readonly everywhere?: true;
+    /** Before all steps. */
+    readonly first?: true;
   };
 
 export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
@@ -46,16 +49,19 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
       ...clusterEvents(change),
       ...otherUpdates(change),
       ...rotations(change),
+      ...packageUpdates(change, changes),
+      ...restores(change, changes),
     ].map((effect) => ({ effect, change })),
   );
   const depths = depthsOf(plan, new Set(found.map(({ change }) => change.urn)));
   const events = new Map<string, Event>();
   for (const { change, effect } of found) {
-    const { everywhere, ...rest } = effect;
+    const { everywhere, first, ...rest } = effect;
     const key = JSON.stringify(rest);
     const { hosts = [], order = Infinity } = events.get(key) ?? {};
     // Pulumi deletes at the end.
-    const depth = change.op === "delete" ? Number.MAX_SAFE_INTEGER : (depths.get(change.urn) ?? 0);
+    const depth =
+      change.op === "delete" ? Number.MAX_SAFE_INTEGER : first ? -1 : (depths.get(change.urn) ?? 0);
     const host = everywhere || change.host === undefined ? [] : [change.host];
     events.set(key, {
       ...{ turns: false, apiCallsMayFail: false, serversPause: false, ...rest },

@@ -89,7 +89,7 @@ test.serial(
     );
     const status = await printed("status --wait 120");
     for (const each of [id, server.id, volume.id])
-      t.regex(status, new RegExp(`^stuck: \\w+ ${each} `, "m"));
+      t.regex(status, new RegExp(`^  stuck: \\w+ ${each} `, "m"));
     await onHost(`rm ${HOLD} && systemctl daemon-reload`);
 
     await onHost(END);

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Service } from "../../components/core/service";
+import { alertsOf } from "../../components/operations/prometheus/rules";
 import { SERVICES } from "../../components/services";
 import { reasonsTable, restartsTable, servicesTable, withSections } from "../../tools/architecture";
 import { stackFileSchema } from "../../tools/config-schema";
@@ -68,6 +69,18 @@ test("the index of decisions lists them all", (t) => {
 test("the table of docs/policies.md is that of the policy pack", (t) => {
   const file = "docs/policies.md";
   isCurrent(t, file, withSections(read(file), { policies: policiesTable(RULES) }));
+});
+
+test("docs/alerts.md describes the alerts", (t) => {
+  const alerts = alertsOf(SERVICES).map(
+    ({ cause, minutes, name, remedy, severity }) =>
+      `## ${name}\n\nSeverity ${severity}, ${minutes > 0 ? `after ${minutes} min` : "at once"}. ${cause}\n\n${remedy}`,
+  );
+  isCurrent(
+    t,
+    "docs/alerts.md",
+    withSections(read("docs/alerts.md"), { alerts: alerts.join("\n\n") }),
+  );
 });
 
 test("docs/commands.md describes the commands of ./cloud", (t) => {

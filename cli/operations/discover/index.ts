@@ -42,6 +42,12 @@ export async function describeSite({
     );
   else kolla?.describeHosts(draft);
   kolla?.describeCloud(draft);
+  draft.set(
+    "monitoring",
+    { enabled: true },
+    "Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).",
+  );
+  draft.set("time", { enabled: true });
   const parts = {
     "Compare the host keys with what `ssh-keygen -l -f /etc/ssh/ssh_host_ed25519_key` shows on each console:":
       columns(machines.map(({ hostKey, hostname }) => [hostname, fingerprint(hostKey)])),

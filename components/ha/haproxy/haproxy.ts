@@ -6,6 +6,7 @@ import { type Check, scriptFile } from "../../core/document";
 import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
 import type { Frontend, Service, ServiceFiles, Target } from "../../core/service";
 import { hostUrl, vipUrl } from "../../core/url";
+import { metricsFrontend, operations } from "./operations";
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const CERTIFICATE = "/etc/haproxy/certs/public.pem";
@@ -18,6 +19,17 @@ export const CHECK_AGENT = "haproxy-check";
 
 /** Where it says that it lives, whatever becomes of the servers behind it. */
 const ALIVE = ["127.0.0.1", 8404] as const;
+
+/**
+ * A request gets an id, unless its client sent one. The services log it, and pass it on to each other. Each answers with an id of its
+ * own, so the log has both.
+ */
+const REQUEST_IDS = [
+  "http-request set-header X-Openstack-Request-Id req-%[uuid] unless { req.fhdr(X-Openstack-Request-Id) -m reg '^req-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' }",
+  "http-request capture req.fhdr(X-Openstack-Request-Id) len 40",
+  "capture response header X-Openstack-Request-Id len 40",
+  "option httplog",
+];
 
 /** It answers on its socket and serves what its configuration says. */
 const check: Check = () => ({ verify: "haproxy/verify.sh" });
@@ -33,6 +45,7 @@ export const haproxy: Service = {
   whenItDies: "systemd restarts it at once. If it doesn't start, Pacemaker moves the VIPs away",
   health: "the unit is active and answers on its socket",
   memoryMiB: 50,
+  operations,
   packages: ["haproxy"],
   disabled: ["haproxy.service"],
   ports: [],
@@ -65,7 +78,7 @@ export const haproxy: Service = {
   },
 };
 
-function haproxyFiles({ cloud, services }: Target): ServiceFiles {
+function haproxyFiles({ cloud, host, services }: Target): ServiceFiles {
   return {
     ...(cloud.tls
       ? {
@@ -94,7 +107,7 @@ function haproxyFiles({ cloud, services }: Target): ServiceFiles {
     },
     [AWAIT_WRITER]: { content: scriptFile("haproxy/await-writer.lua") },
     "/etc/haproxy/haproxy.cfg": {
-      content: haproxyConf(cloud, services),
+      content: haproxyConf(cloud, host, services),
       group: "haproxy",
       mode: "0640",
       validate: ["haproxy", "-c", "-q", "-f", "{}"],
@@ -103,11 +116,18 @@ function haproxyFiles({ cloud, services }: Target): ServiceFiles {
 }
 
 /** haproxy.cfg: one `listen` section a frontend of the catalogue. */
-function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
+function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[]): string {
   const { former, haproxy } = cloud;
   const { databaseCheckSeconds, proxyConnectSeconds } = timeoutsOf(cloud);
   const sections = services.flatMap((service) =>
     (service.frontends ?? []).flatMap((frontend) => [
+      ...(frontend.password
+        ? [
+            section(`userlist ${frontend.name}`, [
+              `user admin insecure-password ${secret(frontend.password)}`,
+            ]),
+          ]
+        : []),
       listen(cloud, service, frontend, routes(cloud, services, frontend)),
       ...(frontend.singleWriter
         ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
@@ -143,6 +163,7 @@ function haproxyConf(cloud: Cloud, services: readonly Service[]): string {
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
     section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
+    ...(cloud.monitoring.enabled ? [section("frontend metrics", metricsFrontend(host))] : []),
     ...sections,
   ].join("\n\n")}\n`;
 }
@@ -191,7 +212,10 @@ function listen(
     ...(frontend.mode === "http"
       ? [
           "option forwardfor",
-          ...(frontend.behind ? [] : ["option httplog"]),
+          ...(frontend.behind ? [] : REQUEST_IDS),
+          ...(frontend.password
+            ? [`http-request auth realm ${frontend.name} unless { http_auth(${frontend.name}) }`]
+            : []),
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
           `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? `${10 * cloud.timeFactor}s`}`,

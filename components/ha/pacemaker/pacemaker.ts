@@ -24,6 +24,7 @@ import {
   fenced,
   topologyXml,
 } from "./devices";
+import { operations } from "./operations";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
 import { singleConstraints, singleResources } from "./single";
 
@@ -50,6 +51,7 @@ export const pacemaker: Service = {
   health:
     "the host is in a cluster with quorum, nothing has failed there, the external network answers, and each controller can be fenced",
   memoryMiB: 150,
+  operations,
   packages: [
     "corosync",
     "fence-agents-ipmilan",
@@ -116,7 +118,7 @@ export const pacemaker: Service = {
       // A reload makes every node read its files again: they have to be the new ones everywhere.
       afterAll: ["pacemaker.configure"],
       // A running cluster starts these as soon as the host is a member.
-      after: ["haproxy.configure", "mariadb.configure"],
+      after: ["haproxy.configure", "mariadb.configure", "restore.bootstrap"],
       content: ({ cloud, host }) => ({
         ...check(cloud, host),
         params: {

@@ -5,7 +5,9 @@ import type { Check } from "../../core/document";
 import { lines } from "../../core/render";
 import { runsOn } from "../../core/runs-on";
 import { type Service, type Target, tcp, type ServiceFiles } from "../../core/service";
+import { aptFiles } from "../../operations/updates/apt";
 import { firewallFiles } from "../firewall";
+import { operations } from "./operations";
 
 const OWN_UNITS = "/etc/openstack-ha/units";
 
@@ -23,6 +25,7 @@ export const base: Service = {
   whenItDies: "nothing runs that could die",
   health: "no failed unit of the cloud, and a firewall, free disk space and a clock that is set",
   memoryMiB: 280,
+  operations,
   packages: ["ca-certificates", "curl", "jq", "nftables", "procps", "python3", "rsync", "socat"],
   ports: [{ ...tcp(22, "SSH, from the deployer"), peers: "operators" }],
   impacts: [],
@@ -31,6 +34,7 @@ export const base: Service = {
     configure: {
       content: (target) => ({
         files: {
+          ...aptFiles(target.cloud),
           ...firewallFiles(target),
           ...slowStarts(target.cloud),
           [OWN_UNITS]: { content: lines(...ownUnits(target)) },

@@ -40,6 +40,8 @@ disk_and_clock() {
     echo "$full"
     return 1
   }
+  # In a container, chrony only watches the machine's clock.
+  ! grep -qs 'chronyd -x' /etc/systemd/system/chrony.service.d/* || return 0
   [[ $(timedatectl show --property NTP --property NTPSynchronized --value 2>/dev/null | paste -sd ' ') != "yes no" ]] || {
     echo "the clock is not synchronized: see timedatectl timesync-status, or chronyc tracking"
     return 1

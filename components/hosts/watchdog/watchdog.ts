@@ -30,6 +30,7 @@ export const watchdog: Service = {
   whenItDies: "systemd restarts it",
   health: "its unit runs",
   memoryMiB: 20,
+  operations: { update: { units: [UNIT] } },
   packages: ["python3"],
   ports: [],
   impacts: [

@@ -20,6 +20,10 @@ const service = apiService({
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck",
   memoryMiB: 200,
+  operations: {
+    backup: { tables: ["barbican.secrets"] },
+    purge: [{ account: "barbican", command: "barbican-manage db clean --min-days {days}" }],
+  },
   tempest,
   packages: ["barbican-api"],
   apis: [

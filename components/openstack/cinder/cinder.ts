@@ -30,6 +30,10 @@ const api = apiService({
   whenItDies: "the other controllers take over",
   health: "/healthcheck, and scheduler and volume service have reported lately",
   memoryMiB: 280,
+  operations: {
+    backup: { tables: ["cinder.snapshots", "cinder.volumes"] },
+    purge: [{ account: "cinder", command: "cinder-manage db purge {days}" }],
+  },
   tempest,
   packages: ["cinder-api", "cinder-scheduler", "cinder-volume", "python3-rbd"],
   disabled: ["iscsid.socket", "open-iscsi.service", "tgt.service"],

@@ -28,6 +28,16 @@ const api = apiService({
   whenItDies: "HAProxy uses the others. An upload through it fails",
   health: "/healthcheck",
   memoryMiB: 130,
+  operations: {
+    backup: { tables: ["glance.images"] },
+    // The table images stays: a user could take the id of a deleted public image.
+    purge: [
+      {
+        account: "glance",
+        command: "glance-manage db purge --age_in_days {days} --max_rows 10000",
+      },
+    ],
+  },
   tempest,
   packages: ["glance-api", "python3-rbd"],
   needs: ["ceph-client"],

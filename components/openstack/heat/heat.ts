@@ -23,6 +23,10 @@ const service = apiService({
   health: "/healthcheck",
   // Not heat-api-cfn: Debian's Keystone refuses the signatures of its URLs since OSSA-2025-002.
   memoryMiB: 400,
+  operations: {
+    backup: { tables: ["heat.stack"] },
+    purge: [{ account: "heat", command: "heat-manage purge_deleted -g days {days}" }],
+  },
   tempest,
   packages: ["heat-api", "heat-engine"],
   panels: {

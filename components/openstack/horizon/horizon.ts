@@ -32,6 +32,14 @@ export const horizon: Service = {
   whenItDies: "HAProxy uses the others",
   health: "its login page",
   memoryMiB: 120,
+  operations: {
+    purge: [
+      {
+        account: "www-data",
+        command: "python3 /usr/share/openstack-dashboard/manage.py clearsessions",
+      },
+    ],
+  },
   tempest,
   packages: [
     "libapache2-mod-wsgi-py3",

@@ -1,5 +1,6 @@
 import { hostsWith, type Cloud, type HostConfig } from "../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
+import { jobFiles, timersOf } from "../../core/jobs";
 import { programUnit, secret, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { fencingSeconds } from "../../hosts/fencing";
@@ -9,6 +10,7 @@ import { keystoneUrl } from "../oslo";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
 import type { Host } from "../../hosts/host";
+import { operations } from "./operations";
 
 const NAME = "openstack-ha-instances";
 const PROGRAM = "/usr/local/lib/openstack-ha/instance-ha.py";
@@ -35,8 +37,9 @@ export const instanceHa: Service = {
   whenItDies: "systemd restarts it, or the next controller with the VIP continues",
   health: "its unit runs",
   memoryMiB: 50,
+  operations,
   packages: ["fping", "python3-openstacksdk"],
-  ownUnits: [`${NAME}.service`],
+  ownUnits: [`${NAME}.service`, ...timersOf("bmcs")],
   ports: [],
   impacts: [
     {
@@ -51,15 +54,31 @@ export const instanceHa: Service = {
   check,
   needs: ["nova"],
   stages: {
-    configure: { content: (target) => ({ files: files(target) }) },
+    configure: { content: (target) => ({ files: { ...files(target), ...bmcJob(target) } }) },
     start: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { files: FILES }),
-        script: "lib/start-units.sh",
+        ...withParams(check(cloud, host), { files: FILES, timers: timersOf("bmcs") }),
+        script: ["lib/start-timers.sh", "lib/start-units.sh"],
       }),
     },
   },
 };
+
+/** Hundreds of BMCs take too long for `status` to ask them itself. */
+function bmcJob(target: Target): ServiceFiles {
+  return jobFiles(target, {
+    name: "bmcs",
+    description: "Ask the BMCs of the compute hosts for their power",
+    when: ["OnActiveSec=5min", "OnUnitInactiveSec=10min"],
+    work: {
+      service: "instance-ha-job",
+      stage: "bmcs",
+      scripts: ["lib/notices.sh", "instance-ha/bmcs.sh"],
+      params: { conf: CONF, vip: target.cloud.vips.internal },
+      timeout: 3600,
+    },
+  });
+}
 
 /** Whether Pacemaker fences this compute host. */
 function isInCluster(cloud: Cloud, { roles }: HostConfig): boolean {

@@ -1,8 +1,7 @@
 import { type Cloud, otherControllers } from "../../config";
-import { credentialRepository, fernetRepository, type KeyFile } from "../../secrets";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections, secret } from "../../core/render";
+import { dropInPath, type IniSections } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
 import { configFolder, databaseStage } from "../api";
 import {
@@ -14,9 +13,9 @@ import {
   uwsgiIni,
 } from "../oslo";
 import { hostUrl, dashboardUrl } from "../../core/url";
+import { CREDENTIAL_KEYS, KEY_FOLDERS, keyFiles, keyParams, TOKEN_KEYS } from "./keys";
 
 const CONF = "/etc/keystone";
-const OWNED = { owner: "keystone", group: "keystone" } as const;
 
 /** This host's Keystone issues a token and accepts it. */
 const check: Check = (_cloud, host) => ({
@@ -36,6 +35,10 @@ export const keystone: Service = {
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
   memoryMiB: 250,
+  operations: {
+    backup: { tables: ["keystone.project", "keystone.user"] },
+    purge: [{ account: "keystone", command: "keystone-manage trust_flush" }],
+  },
   reserve: ({ keystone }) => ({ memoryMiB: 125 * keystone.processes, cpus: 0.25 }),
   packages: [
     ...["keystone", "python3-memcache", "python3-openstackclient", "python3-pymysql"],
@@ -78,17 +81,11 @@ export const keystone: Service = {
   needs: ["memcached"],
   stages: {
     configure: {
-      content: ({ cloud, host }) => ({
-        files: {
-          ...keystoneFiles(cloud, host),
-          ...keyFiles("fernet", fernetRepository(cloud)),
-          ...keyFiles("credential", credentialRepository(cloud)),
-        },
-        directories: {
-          ...configFolder("keystone"),
-          [`${CONF}/credential-keys`]: { ...OWNED, mode: "0700", purge: true },
-          [`${CONF}/fernet-keys`]: { ...OWNED, mode: "0700", purge: true },
-        },
+      content: (target) => ({
+        files: { ...keystoneFiles(target.cloud, target.host), ...keyFiles(target) },
+        directories: { ...configFolder("keystone"), ...KEY_FOLDERS },
+        params: keyParams("stage"),
+        script: "keystone/token-keys.sh",
       }),
     },
     bootstrap: {
@@ -113,9 +110,16 @@ export const keystone: Service = {
           others: otherControllers(cloud, host).map((address) =>
             hostUrl(address, PORT, "/healthcheck"),
           ),
+          proxied: hostUrl(cloud.vips.internal, PORT, "/healthcheck"),
           units: ["keystone.service"],
+          ...keyParams("use"),
         }),
-        script: "lib/start-units.sh",
+        script: [
+          "keystone/token-keys.sh",
+          "lib/start-timers.sh",
+          "lib/start-units.sh",
+          "lib/await-proxy.sh",
+        ],
       }),
     },
     // The ids of Keystone's own roles, for the registration of the other services. A step of its own, so that no other change makes
@@ -151,33 +155,14 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFile
   };
 }
 
-/**
- * A key repository as `keystone-manage fernet_rotate` would leave it. The next primary key is staged on every host
- * before any host uses it, so hosts can rotate in any order.
- */
-function keyFiles(kind: "fernet" | "credential", keys: readonly KeyFile[]): ServiceFiles {
-  return Object.fromEntries(
-    keys.map((key) => [
-      `${CONF}/${kind}-keys/${key.file}`,
-      {
-        ...OWNED,
-        content: secret(key.secret),
-        mode: "0600",
-        // The staged key is the next primary: that file has to be there before this one gets another key.
-        ...(key.file === "0" ? { last: true } : {}),
-      },
-    ]),
-  );
-}
-
 function keystoneConf(cloud: Cloud): IniSections {
   const { keystone } = cloud;
   return {
     cache: cacheSection(cloud),
-    credential: { key_repository: `${CONF}/credential-keys` },
+    credential: { key_repository: CREDENTIAL_KEYS },
     database: databaseSection(cloud, "keystone"),
     fernet_tokens: {
-      key_repository: `${CONF}/fernet-keys`,
+      key_repository: TOKEN_KEYS,
       max_active_keys: keystone.fernet.maxActiveKeys,
     },
     // bcrypt reads no more of a password; saying so keeps Keystone from warning of it at each login.

@@ -1,6 +1,7 @@
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
+import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { FILE_SYSTEM } from "../../shared/ceph-mds/ceph-mds";
 import { BACKEND } from "../manila/manila";
@@ -45,6 +46,7 @@ export const manilaShare: Service = {
   whenItDies: "Pacemaker starts it on another controller. Mounted shares keep working",
   health: "it has reported lately",
   memoryMiB: 200,
+  operations: { update: WITH_CLUSTER },
   packages: [NAME],
   disabled: [`${NAME}.service`],
   ports: [],

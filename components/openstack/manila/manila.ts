@@ -23,6 +23,10 @@ const api = apiService({
   whenItDies: "the other controllers take over. Mounted shares keep working",
   health: "/healthcheck",
   memoryMiB: 350,
+  operations: {
+    backup: { tables: ["manila.shares"] },
+    purge: [{ account: "manila", command: "manila-manage db purge {days}" }],
+  },
   tempest,
   packages: ["manila-api", "manila-scheduler"],
   panels: { package: "python3-manila-ui", file: "_80_manila_project_add_share_panel_group.py" },

@@ -24,6 +24,10 @@ export const neutron: Service = apiService({
   whenItDies: "the other controllers take over, and complete what it had begun",
   health: "the API answers, and all workers run",
   memoryMiB: 350,
+  operations: {
+    backup: { tables: ["neutron.networks", "neutron.ports"] },
+    notices: { script: "neutron/notices.sh" },
+  },
   tempest,
   packages: ["neutron-api", "neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   // An earlier version started it.

@@ -102,6 +102,9 @@ export const novaCompute: Service = {
   whenItDies: "its servers (VMs) keep running. If the host dies, they start on another",
   health: "libvirt answers, and Nova counts the service as up",
   memoryMiB: 650,
+  operations: {
+    update: { units: ["libvirtd.service", "nova-compute.service"], movesServers: true },
+  },
   packages: ["nova-compute", "nova-compute-kvm"],
   extraPackages: ({ cloud }) => (cloud?.services.includes("barbican") ? ["swtpm-tools"] : []),
   units: UNITS,

@@ -21,6 +21,7 @@ import { ovnDatabase } from "../ovn/ovn";
 import { hostUrl, vipUrl } from "../../core/url";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
+import { operations } from "./operations";
 import { tempest } from "./tempest";
 import { rbdOptions } from "../../shared/ceph-client/cluster";
 import { unfinished } from "./unfinished";
@@ -35,6 +36,7 @@ const service = apiService({
   whenItDies: "the other controllers take over. Users have to open consoles again",
   health: "the API answers, and conductor and scheduler have reported lately",
   memoryMiB: 450,
+  operations,
   tempest,
   packages: ["nova-api", "nova-conductor", "nova-consoleproxy", "nova-scheduler"],
   disabled: ["nova-serialproxy.service", "nova-spicehtml5proxy.service"],

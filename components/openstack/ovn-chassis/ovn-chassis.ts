@@ -43,6 +43,12 @@ export const ovnChassis: Service = {
     "systemd restarts it. If a gateway's host dies, the next gateway of each router takes over",
   health: "Open vSwitch runs, OVN's controller is connected, and all bridges and ports are up",
   memoryMiB: 100,
+  operations: {
+    update: {
+      units: ["ovsdb-server.service", "ovs-vswitchd.service", "ovn-controller.service"],
+      movesServers: true,
+    },
+  },
   packages: ["openvswitch-switch", "ovn-host"],
   units: [
     "openvswitch-switch.service",

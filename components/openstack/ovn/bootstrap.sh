@@ -14,10 +14,11 @@ note() { crm_attribute --type crm_config --name "$NOTE" "$@"; }
 missing() { [[ ! -e $(file nb) || ! -e $(file sb) ]]; }
 
 create() {
-  local db=$1 new
+  local db=$1 new content=$STEP_STATE/restore/ovn/$1.db
+  [[ -e $content ]] || content=$SCHEMAS/ovn-$db.ovsschema
   new=$(file "$db").new
   rm -f "$new"
-  ovsdb-tool --election-timer="$(param election_ms)" create-cluster "$new" "$SCHEMAS/ovn-$db.ovsschema" "tcp:$(param address):$(param "raft_$db")"
+  ovsdb-tool --election-timer="$(param election_ms)" create-cluster "$new" "$content" "tcp:$(param address):$(param "raft_$db")"
   mv "$new" "$(file "$db")"
 }
 

@@ -29,6 +29,7 @@ export const ovn: Service = {
     "the databases elect a leader, and another northd takes over. Changes to networks wait until its clients have moved. Traffic of servers (VMs) continues",
   health: "both databases have a leader, the host is a member, and northd works or waits",
   memoryMiB: 40,
+  operations: { backup: { script: "ovn/backup.sh" } },
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
   ports: [

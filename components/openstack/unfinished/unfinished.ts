@@ -1,6 +1,7 @@
 import { type Check, scriptFile } from "../../core/document";
 import { lines, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { operations } from "./operations";
 
 const NAME = "openstack-ha-unfinished";
 const FOLDER = "/usr/local/lib/openstack-ha/unfinished";
@@ -21,6 +22,7 @@ export const unfinished: Service = {
   whenItDies: "the next controller with the VIP continues",
   health: "its timer runs",
   memoryMiB: 0,
+  operations,
   packages: [],
   ownUnits: [`${NAME}.timer`],
   ports: [],

@@ -25,6 +25,7 @@ export const cephMds: Service = {
   whenItDies: "shares wait until one on another host has taken over",
   health: "it runs, and the file system has an active one",
   memoryMiB: 100,
+  operations: { update: { units: ["ceph-mds@*.service"] } },
   // Its cache of 4 GiB, and half of that on top.
   reserve: ({ backend }) => ({ memoryMiB: backend === "lab" ? 100 : 6144, cpus: 1 }),
   packages: ["ceph-mds"],

@@ -14,12 +14,19 @@ make_key() {
     write_as ceph "$folder/keyring"
 }
 
+# Monitors that a restore has rebuilt know no file system. For one that exists, this does nothing.
+recover() {
+  ceph fs new "$(param file_system)" "${pools[@]}" --force --recover
+  ceph fs set "$(param file_system)" joinable true
+}
+
 if [[ $(param leaves) == true ]]; then
   ! systemctl is-active --quiet "$unit" || change "stopped $unit" systemctl disable --quiet --now "$unit"
 else
   [[ -s $folder/keyring ]] || change "key of mds.$STEP_HOST" make_key
   units_up "ceph-mds.target $unit" /etc/ceph/ceph.conf
   mapfile -t pools < <(param pools)
+  ! grep -qsF "\"fs_name\":\"$(param file_system)\"" "$STEP_STATE/restore/ceph/file-systems.json" || change "file system from its pools" recover
   # Ceph refuses pools that have the data of an earlier one.
   ceph fs get "$(param file_system)" &>/dev/null || change "file system" ceph fs new "$(param file_system)" "${pools[@]}"
   units_running "$unit" /etc/ceph/ceph.conf

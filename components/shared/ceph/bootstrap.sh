@@ -12,6 +12,8 @@ fsid=$(param fsid)
 . /usr/local/lib/openstack-ha/ceph/monitors.sh
 # shellcheck source=racks.sh
 . /usr/local/lib/openstack-ha/ceph/racks.sh
+# shellcheck source=restore.sh
+. /usr/local/lib/openstack-ha/ceph/restore.sh
 
 # With a limit: without a majority of monitors it waits for ever.
 ceph() { timeout 30 ceph "$@" </dev/null; }
@@ -55,7 +57,9 @@ new_monitor() {
     osd=$(osd_on "$device" "$fsid")
     [[ -z $osd ]] || used+=("$device")
   done
-  if ((${#used[@]} == 0)); then
+  if [[ -e $RESTORED/all-monitors ]]; then
+    change "monitor $STEP_HOST recovered from the OSDs" recover_together "$fsid" "${used[@]}"
+  elif ((${#used[@]} == 0)); then
     change "monitor $STEP_HOST" make_monitor "$fsid"
   elif ((${#hosts[@]} == 1)); then
     change "monitor $STEP_HOST recovered from its OSDs" make_monitor "$fsid" "${used[@]}"
@@ -71,6 +75,7 @@ if is_monitor "$STEP_HOST"; then
   units_up "ceph-mon@$STEP_HOST.service" /etc/ceph/ceph.conf
 fi
 wait_for 180 "Ceph's monitors in quorum" quorum
+[[ ! -e $RESTORED/all-monitors || $(param leader) != "$STEP_HOST" ]] || change "keys and settings from the backup" load_settings
 # Before a restart, which would wait for the monitor of a removed host.
 silent=$(ceph quorum_status --format json | jq -r '([.monmap.mons[].name] - .quorum_names)[]')
 for name in $silent; do

@@ -14,6 +14,7 @@ import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
 import { operatorOptions } from "../../core/options";
 import { cephDevices } from "../../config/hosts";
+import { operations } from "./operations";
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
@@ -40,6 +41,7 @@ export const ceph: Service = {
   health:
     "a majority of the monitors, every OSD of the host up, no placement group without its copies",
   memoryMiB: 700,
+  operations,
   reserve: ({ ceph }, { disks }) => {
     const osds = Math.max(1, disks.length);
     // An OSD exceeds its target while it recovers. The rest is for monitor and manager.
@@ -95,6 +97,7 @@ export const ceph: Service = {
     bootstrap: {
       // A monitor waits for a majority of them.
       afterAll: ["ceph.configure"],
+      after: ["restore.bootstrap"],
       reads: ["ceph-client.configure"],
       content: ({ cloud, host, services }) => ({
         params: {
@@ -143,6 +146,7 @@ export const ceph: Service = {
             : [],
           failure_domain: cloud.ceph.failureDomain,
           leads: leader(cloud) === host.name,
+          metrics: cloud.monitoring.enabled,
           purged: poolClasses(cloud)
             .map(([pool]) => pool)
             .filter((pool) => pool !== clusterOf(cloud).pools.vms),
@@ -197,10 +201,9 @@ function sharedParams(cloud: Cloud, { disks, osds = [] }: Host): StepContent["pa
 /** Functions of the steps bootstrap and start. */
 function scriptFiles(): ServiceFiles {
   return Object.fromEntries(
-    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh", "ceph/trash.sh"].map((name) => [
-      `/usr/local/lib/openstack-ha/${name}`,
-      { content: scriptFile(name) },
-    ]),
+    ["ceph/monitors.sh", "ceph/osds.sh", "ceph/racks.sh", "ceph/restore.sh", "ceph/trash.sh"].map(
+      (name) => [`/usr/local/lib/openstack-ha/${name}`, { content: scriptFile(name) }],
+    ),
   );
 }
 

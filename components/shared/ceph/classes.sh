@@ -37,5 +37,9 @@ if [[ $(param leads) == true ]]; then
       change "pool $pool on all OSDs" ceph osd pool set "$pool" crush_rule "$plain"
     fi
   done <<<"$rules"
+  if [[ $(param metrics) == true ]] && ! ceph mgr dump | jq -e '.modules | index("prometheus")' >/dev/null; then
+    # Without --force, it refuses while a manager is still starting.
+    change "module prometheus" ceph mgr module enable prometheus --force
+  fi
   for pool in $(param purged); do purge_trash "$pool"; done
 fi

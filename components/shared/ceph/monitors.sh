@@ -5,8 +5,14 @@ MONITOR_DATA=/var/lib/ceph/mon/ceph-$STEP_HOST
 
 is_monitor() { [[ " ${MONITORS[*]%% *} " == *" $1 "* ]]; }
 
-# make_monitor FSID [DEVICE...]: with the cluster's maps from the OSDs on these disks, or else empty.
+# make_monitor FSID [DEVICE...]
 make_monitor() {
+  make_store "$@"
+  finish_monitor
+}
+
+# make_store FSID [DEVICE...]: with the cluster's maps from the OSDs on these disks, or else empty.
+make_store() {
   local map=$STEP_DIR/monmap each options=()
   for each in "${MONITORS[@]}"; do options+=(--addv "${each%% *}" "[v2:${each##* }:3300,v1:${each##* }:6789]"); done
   monmaptool --create --clobber --fsid "$1" "${options[@]}" "$map" >/dev/null
@@ -16,6 +22,9 @@ make_monitor() {
   ceph-mon --mkfs --id "$STEP_HOST" --monmap "$map" --keyring /etc/ceph/ceph.mon.keyring --setuser root --setgroup root ||
     fail "expected a monitor's database on $STEP_HOST, got an error from ceph-mon --mkfs. Fix: see the log"
   (($# == 1)) || recover_store "$map" "${@:2}"
+}
+
+finish_monitor() {
   chown -R ceph:ceph "$MONITOR_DATA"
   touch "$MONITOR_DATA/openstack-ha-made"
 }

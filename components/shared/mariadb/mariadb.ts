@@ -1,6 +1,7 @@
 import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
+import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
 import type { Host } from "../../hosts/host";
 import { type IniSections, programUnit, slowerPolling, unitPath, URGENT } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
@@ -31,6 +32,9 @@ export const mariadb: Service = {
     "if it took the writes, the others elect a new writer. Pacemaker restarts the dead one",
   health: "wsrep_ready, and wsrep_local_state synced or donor, over HTTP on port 9200",
   memoryMiB: 400,
+  operations: {
+    update: { ...WITH_CLUSTER, scripts: [...WITH_CLUSTER.scripts, "mariadb/update.sh"] },
+  },
   reserve: ({ galera }) => ({ memoryMiB: 400 + galera.bufferPoolMiB, cpus: 0.5 }),
   packages: [
     "galera-4",

@@ -4,6 +4,7 @@ import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, MANAGED, secret } from "../../core/render";
 import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import { METRICS_PORT, operations } from "./operations";
 
 const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
 const DROP_IN = dropInPath("rabbitmq-server");
@@ -34,6 +35,7 @@ export const rabbitmq: Service = {
   whenItDies: "queues elect new leaders, and clients use another node. systemd restarts it",
   health: "the node runs with a majority of the members, and no partition or alarm is known",
   memoryMiB: 200,
+  operations,
   reserve: ({ rabbitmq }) => ({ memoryMiB: rabbitmq.memoryHighWatermarkMiB, cpus: 0.5 }),
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
@@ -80,7 +82,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
         [`ExecStartPre=+${REJOIN} prepare`, host.name, ...others].join(" "),
       ),
     },
-    [PLUGINS]: { content: "[].\n" },
+    [PLUGINS]: { content: cloud.monitoring.enabled ? "[rabbitmq_prometheus].\n" : "[].\n" },
     "/etc/rabbitmq/rabbitmq-env.conf": { content: rabbitmqEnv(cloud, host) },
     "/etc/rabbitmq/rabbitmq.conf": {
       content: rabbitmqConf(cloud, host),
@@ -112,6 +114,10 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
     "disk_free_limit.absolute": diskLimit === undefined ? "0" : `${diskLimit}MiB`,
     "listeners.tcp.1": `${host.addresses.management}:5672`,
+    ...(cloud.monitoring.enabled && {
+      "prometheus.tcp.ip": host.addresses.management,
+      "prometheus.tcp.port": String(METRICS_PORT),
+    }),
     // Milliseconds between two looks for dead members. Until one is found, its queues have no leader.
     "raft.adaptive_failure_detector.poll_interval": String(timeoutsOf(cloud).rabbitPollMs),
     "vm_memory_high_watermark.absolute": `${cloud.rabbitmq.memoryHighWatermarkMiB}MiB`,

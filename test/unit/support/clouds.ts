@@ -1,5 +1,5 @@
 import { optionalServices } from "../../../components/config/secret-names";
-import { readStackFile, type Options } from "../../fixtures/config/fixtures";
+import { HOST_KEY, readStackFile, type Options } from "../../fixtures/config/fixtures";
 
 /** The clouds whose files are kept as snapshots and shown to the daemons' own checkers. */
 export interface SnapshotCloud {
@@ -184,6 +184,48 @@ export const five: SnapshotCloud = {
       shareClients: ["198.51.100.128/28"],
     },
     horizon: { processes: 2, threads: 3, sessionMinutes: 90 },
+    housekeeping: { keepDeletedDays: 400, logFileMiB: 20 },
+    time: { enabled: true, servers: ["ntp.north.example", "172.20.3.254"] },
+    logs: {
+      server: "logs.north.example",
+      port: 7514,
+      authority: "test/fixtures/tls/five.pem",
+      queueMiB: 64,
+    },
+    updates: {
+      snapshot: "20261201T080000Z",
+      record: "test/fixtures/config/update.yaml",
+      sources: ["deb http://mirror.north.example/{snapshot} trixie main"],
+    },
+    backup: {
+      repository: "sftp:vault@vault.north.example:/srv/cloud",
+      hostKey: HOST_KEY,
+      everyHours: 6,
+      keepDays: 30,
+      keepWeeks: 52,
+    },
+    monitoring: {
+      enabled: true,
+      scrapers: ["172.20.70.5"],
+      keepDays: 90,
+      keepGiB: 40,
+      receivers: [
+        {
+          name: "team",
+          type: "email",
+          to: ["ops@north.example"],
+          from: "cloud@north.example",
+          server: "mail.north.example:25",
+          tls: false,
+        },
+        {
+          name: "on-call",
+          type: "webhook",
+          severity: "critical",
+          url: "https://pager.north.example/alerts",
+        },
+      ],
+    },
     services: [...optionalServices],
     config: {
       "nova.conf": { libvirt: { hw_disk_discard: "unmap" } },

@@ -1,0 +1,43 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { stringify } from "yaml";
+import { sortedJson } from "../../components/core/document";
+import { grafanaDashboard } from "../../components/operations/prometheus/overview";
+import {
+  overviewUrl,
+  ruleGroups,
+  scrapeConfigs,
+} from "../../components/operations/prometheus/rules";
+import { plainSecret } from "../../components/secrets";
+import { servicesIn } from "../../components/services";
+import { stackCloud } from "../project/stack";
+import { stackSecrets } from "../project/state";
+import { announce } from "../terminal";
+
+export function run(stack: string, { export: folder }: { readonly export?: string }): void {
+  const cloud = stackCloud(stack);
+  announce(cloud);
+  if (!cloud.monitoring.enabled)
+    throw new Error("the cloud has no metrics. Fix: ./cloud config set monitoring.enabled true");
+  if (folder === undefined) {
+    if (!cloud.monitoring.prometheus)
+      throw new Error(
+        "the overview needs monitoring.prometheus. Fix: for your own, add --export FOLDER",
+      );
+    console.log(`address   ${overviewUrl(cloud)}
+user      admin
+password  ${plainSecret(cloud, stackSecrets(stack), "monitoring")}`);
+    return;
+  }
+  const services = servicesIn(cloud);
+  const files = {
+    "scrape.yml": stringify(scrapeConfigs(cloud, services)),
+    "alerts.yml": stringify(ruleGroups(cloud, services)),
+    "grafana.json": sortedJson(grafanaDashboard(cloud, services)),
+  };
+  fs.mkdirSync(folder, { recursive: true });
+  for (const [name, text] of Object.entries(files)) {
+    fs.writeFileSync(path.join(folder, name), text);
+    console.log(`wrote ${path.join(folder, name)}`);
+  }
+}

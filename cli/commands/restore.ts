@@ -1,0 +1,95 @@
+import * as fs from "node:fs";
+import { writeCredentials } from "../../components/access/credentials";
+import { Repository } from "../../components/access/repository";
+import { needHostFiles, sshConfig } from "../../components/access/ssh";
+import { type Cloud, hostsWith } from "../../components/config";
+import { pulumi } from "../../components/core/pulumi";
+import { knownHosts } from "../../components/guards/host-life";
+import { restoreObjections } from "../../components/guards/restore";
+import { skipping } from "../../components/guards/skip";
+import type { SavedState } from "../../components/guards/state-backup";
+import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
+import { losesAllMonitors } from "../../components/operations/restore/restore";
+import { differenceLines, inventory } from "../operations/younger";
+import { COULD_NOT_RUN } from "../program";
+import { stackCloud } from "../project/stack";
+import { type Edit, planEdit, planHostEdit } from "../project/stack-edit";
+import { writeProjectFile } from "../project/stack-write";
+import { ensureStack, stackOutputs, stackSecrets } from "../project/state";
+import { announce, ask } from "../terminal";
+import { needBackups } from "./backup";
+import { run as up } from "./up";
+
+interface Options {
+  readonly compare?: boolean;
+  readonly from?: string;
+  readonly state?: boolean;
+  readonly yes?: boolean;
+}
+
+export async function run(
+  stack: string,
+  { compare, from, state, yes }: Options,
+  name?: string,
+): Promise<number> {
+  const cloud = stackCloud(stack);
+  announce(cloud);
+  if (compare) return printDifferences(cloud);
+  needBackups(cloud);
+  const { resources } = ensureStack(stack);
+  const repository = new Repository(cloud, stackSecrets(stack), from);
+  if (state && resources.length > 0)
+    throw new Error(
+      `expected an empty state, got ${resources.length} resources. Fix: leave out --state, or log in to another backend`,
+    );
+  if (state) return restoreState(stack, repository, name);
+  if (knownHosts(resources).length === 0)
+    throw new Error("the stack's state has no cloud. Fix: ./cloud restore --state");
+
+  const { id, time } = await repository.find(CONTROL_PLANE, name);
+  console.log(`Reading the backup ${id.slice(0, 8)} of ${time}`);
+  await repository.read(id, CONTROL_PLANE);
+  if (!fs.existsSync(sshConfig(stack))) writeCredentials(cloud, stackOutputs(stack));
+  const controllers = hostsWith(cloud, "controller");
+  const objections = await restoreObjections(cloud, controllers);
+  if (objections.length > 0)
+    throw new Error(
+      [
+        ...objections,
+        "Nothing was changed. To finish a restore that has begun, run ./cloud up",
+      ].join("\n"),
+    );
+  const question = `Reinstall ${controllers.map((host) => host.name).join(", ")}? The cloud forgets what happened after ${time}. [y/N]`;
+  if (!yes && !(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
+
+  const rebuild = 1 + Math.max(...controllers.map((host) => host.rebuild));
+  const write = ({ after, file }: Edit): void => {
+    writeProjectFile(file, after);
+  };
+  write(planEdit(stack, ["backup", "restore"], { id, rebuild }));
+  for (const host of controllers) write(planHostEdit(stack, host.name, "rebuild", rebuild));
+  console.log(
+    "The stack has the restore now. If it stops, go on with ./cloud up, and then ./cloud restore --compare.",
+  );
+  Object.assign(process.env, skipping("backup"));
+  await up(stack, { yes: true, skipFirstServer: true });
+  if (losesAllMonitors(cloud))
+    console.log(
+      "\nCeph has new monitors. Servers that kept running reach their disks again after: openstack server reboot --hard ID",
+    );
+  return printDifferences(cloud);
+}
+
+async function restoreState(stack: string, repository: Repository, name?: string): Promise<number> {
+  const { id, time } = await repository.find(STATE, name);
+  const { state } = JSON.parse(await repository.read(id, STATE, true)) as SavedState;
+  pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
+  console.log(`The stack has its state of ${time} again.`);
+  return 0;
+}
+
+async function printDifferences(cloud: Cloud): Promise<number> {
+  needHostFiles(cloud.stack);
+  console.log(["", ...differenceLines(await inventory(cloud))].join("\n"));
+  return 0;
+}

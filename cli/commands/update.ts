@@ -1,0 +1,88 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { Document, isScalar, visit } from "yaml";
+import { needHostFiles } from "../../components/access/ssh";
+import { parseSource } from "../../components/config";
+import { valueAt, withValue } from "../../components/config/tree";
+import { closedBy, type UpdateRecord } from "../../components/config/update-record";
+import { ROOT } from "../../components/core/paths";
+import { plural, some } from "../../components/core/text";
+import { useTimeFactor } from "../../components/core/time";
+import { snapshot as snapshotOption } from "../../components/operations/updates/options";
+import { survey } from "../operations/survey";
+import { forThisStack } from "../program";
+import { stackSource } from "../project/stack";
+import { planEdit } from "../project/stack-edit";
+import { namesOf, programArguments } from "../project/stack-file";
+import { writeProjectFile } from "../project/stack-write";
+import { announce } from "../terminal";
+
+/** Changes the stack, and no host. */
+export async function run(stack: string, { to }: { readonly to?: string }): Promise<void> {
+  // This command is what repairs a record.
+  const source = stackSource(stack);
+  const cloud = parseSource(
+    { ...source, raw: withValue(source.raw, ["updates", "record"], undefined) },
+    namesOf(stack),
+  );
+  useTimeFactor(cloud);
+  announce(cloud);
+  const snapshot = nextSnapshot(cloud.updates.snapshot, to);
+  needHostFiles(stack);
+  const record = await survey(cloud, snapshot);
+  if (record.groups.length === 0) {
+    console.log("All hosts are up to date.");
+    return;
+  }
+  const file = `updates/${stack}.yaml`;
+  fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
+  fs.writeFileSync(path.join(ROOT, file), recordYaml(record));
+  for (const [option, value] of Object.entries({ snapshot, record: file })) {
+    if (valueAt(source.raw, ["updates", option]) === value) continue;
+    if (programArguments.has(stack)) {
+      console.log(`Set updates.${option} to "${value}" in your program.`);
+    } else {
+      const edit = planEdit(stack, ["updates", option], value);
+      writeProjectFile(edit.file, edit.after);
+    }
+  }
+  for (const group of record.groups) {
+    const names = Object.keys(group.packages);
+    console.log(`${some(group.hosts)}
+  ${plural(names.length, "package")}: ${some(names)}
+  closes: ${some(closedBy(group)) || "no CVE"}
+  ${group.reboot ? "reboots" : `restarts: ${group.restarts.join(", ") || "nothing"}`}`);
+  }
+  console.log(forThisStack(`\nCommit ${file} with the stack file. To apply them: ./cloud up`));
+}
+
+export function nextSnapshot(last = "", to?: string, time = new Date()): string {
+  const now = snapshotOption.parse(time.toISOString());
+  const { data, error } = snapshotOption.safeParse(to?.trim() ?? now);
+  if (error) throw new Error(`--to: ${error.issues[0]!.message.replace("; ", ". Fix: ")}`);
+  if (data > now)
+    throw new Error(
+      `--to: ${data} is in the future, so its packages can still change. Fix: leave it out`,
+    );
+  if (data < last)
+    throw new Error(
+      `--to: the stack has ${last} already, and packages can't go back. Fix: choose a later time`,
+    );
+  return data;
+}
+
+/** A line for each package. */
+function recordYaml(record: UpdateRecord): string {
+  const document = new Document(record);
+  document.commentBefore =
+    " Written by ./cloud update. The next up installs this, one host at a time.";
+  visit(document, {
+    Map(_, map) {
+      map.flow = map.has("from") || map.has("to");
+    },
+    Seq(_, list) {
+      list.flow = list.items.every(isScalar);
+    },
+  });
+  return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
+}

@@ -1,0 +1,87 @@
+import type { Receiver } from "./given-secrets";
+import { type Candidate, checkNames, type Report } from "./rules";
+import { read } from "./tls";
+import { parseRecord } from "./update-record";
+
+/** The rules for `backup`, `logs`, `monitoring` and `updates`. */
+export function checkOperations(candidate: Candidate, report: Report): void {
+  const { backup, logs } = candidate.settings;
+  for (const [name, block] of Object.entries({ backup, logs }))
+    if (block?.authority) read(`${name}.authority`, block.authority, candidate.texts, report);
+  checkRepository(candidate, report);
+  checkReceivers(candidate, report);
+  checkUpdates(candidate, report);
+}
+
+function checkRepository({ settings: { backup } }: Candidate, report: Report): void {
+  if (!backup) return;
+  for (const [kind, option, fix] of [
+    ["s3", "accessKey", "set it, and the secret backup-s3"],
+    ["sftp", "hostKey", "set what `ssh-keyscan -t ed25519 HOST` shows"],
+  ] as const) {
+    const isNeeded = backup.repository.startsWith(`${kind}:`);
+    if (isNeeded && !backup[option])
+      report(`backup.${option}`, `is missing, and a repository with ${kind} needs it`, fix);
+    if (!isNeeded && backup[option])
+      report(`backup.${option}`, `only a repository with ${kind} has one`, "remove it");
+  }
+}
+
+const OF_TYPE: Readonly<Record<Receiver["type"], readonly string[]>> = {
+  email: ["from", "server", "to", "user"],
+  heartbeat: ["url"],
+  pagerduty: [],
+  slack: [],
+  webhook: ["url"],
+};
+
+function checkReceivers({ settings: { monitoring } }: Candidate, report: Report): void {
+  if (!monitoring?.receivers.length) return;
+  if (!monitoring.enabled || !monitoring.prometheus)
+    report(
+      "monitoring.receivers",
+      "no Alertmanager would send to them",
+      `set monitoring.${monitoring.enabled ? "prometheus" : "enabled"} to true, or remove them`,
+      { unfinished: true },
+    );
+  checkNames("monitoring.receivers", monitoring.receivers, "receiver", report);
+  monitoring.receivers.forEach((receiver, i) => {
+    const { name, type } = receiver;
+    for (const option of ["from", "server", "to", "url", "user"] as const) {
+      const [path, fits] = [`monitoring.receivers[${i}].${option}`, OF_TYPE[type].includes(option)];
+      if (receiver[option] && !fits)
+        report(
+          path,
+          `the type ${type} has no such option`,
+          type === "slack" ? `remove it. The URL is the secret alert-${name}` : "remove it",
+        );
+      if (!receiver[option] && fits && type === "email" && option !== "user")
+        report(path, "is missing, and email needs it", "set it");
+    }
+  });
+}
+
+function checkUpdates({ settings: { updates }, texts }: Candidate, report: Report): void {
+  if (!updates) return;
+  const { record, snapshot, sources } = updates;
+  if (!snapshot && sources.some((line) => line.includes("{snapshot}")))
+    report(
+      "updates.snapshot",
+      "is missing, and updates.sources names it",
+      "set a state that your mirror has",
+    );
+  if (!record) return;
+  const problem = recordProblem(texts[record], snapshot);
+  if (problem)
+    report("updates.record", `${record} ${problem}`, "run ./cloud update, which writes it");
+}
+
+function recordProblem(text: string | undefined, snapshot = "none"): string | undefined {
+  if (text === undefined) return "does not exist";
+  try {
+    const found = parseRecord(text).snapshot;
+    return found === snapshot ? undefined : `is for ${found}, but updates.snapshot is ${snapshot}`;
+  } catch (error) {
+    return `cannot be read (${(error as Error).message.split("\n")[0]!})`;
+  }
+}

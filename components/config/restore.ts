@@ -1,0 +1,16 @@
+import type { Cloud } from "./cloud";
+
+/**
+ * The backup that the controllers begin with. As soon as one of them is replaced alone or added, there is none: it copies from the
+ * others.
+ */
+export function restoreOf({
+  backup,
+  hosts,
+}: Pick<Cloud, "backup" | "hosts">): NonNullable<Cloud["backup"]>["restore"] {
+  const restore = backup?.restore;
+  const applies = hosts.every(
+    ({ rebuild, roles }) => !roles.includes("controller") || rebuild === restore?.rebuild,
+  );
+  return applies ? restore : undefined;
+}

@@ -1,0 +1,31 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { type Cloud, presentHosts } from "../config";
+import { ROOT } from "../core/paths";
+import { pulumi } from "../core/pulumi";
+import { RESTIC, STATE } from "../operations/backup/repository";
+import { askAny } from "./host-life";
+
+/** Secrets in it stay encrypted with the stack's passphrase, which no host has. */
+export interface SavedState {
+  readonly format: 1;
+  readonly stackFile: string | undefined;
+  /** Of `pulumi stack export`. */
+  readonly state: unknown;
+}
+
+/** Through a controller, so that this machine needs neither restic nor a way to the repository. */
+export async function backUpState({ hosts, stack }: Cloud): Promise<void> {
+  const file = path.join(ROOT, `Pulumi.${stack}.yaml`);
+  const saved: SavedState = {
+    format: 1,
+    stackFile: fs.existsSync(file) ? fs.readFileSync(file, "utf8") : undefined,
+    state: JSON.parse(pulumi(["stack", "export", "--stack", stack])),
+  };
+  // jq fails for a text that was cut off, and restic then keeps nothing. Its commands get no standard input.
+  const command = `${RESTIC} backup --quiet --stdin-filename ${STATE} --stdin-from-command -- sh -c 'jq --exit-status . <&9' 9<&0`;
+  await askAny(presentHosts(hosts), "controller", stack, command, {
+    input: JSON.stringify(saved),
+    limitSeconds: 900,
+  });
+}

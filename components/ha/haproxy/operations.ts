@@ -1,0 +1,99 @@
+import { X509Certificate } from "node:crypto";
+import type { Cloud, HostConfig } from "../../config";
+import { noticed, type Operations } from "../../core/operations";
+import { WITH_CLUSTER } from "../pacemaker/operations";
+
+const METRICS_PORT = 8405;
+
+export const operations: Operations = {
+  metricsPort: METRICS_PORT,
+  notices: {
+    script: "haproxy/notices.sh",
+    params: (cloud) => ({ certificates: certificates(cloud) }),
+  },
+  update: WITH_CLUSTER,
+  alerts: [
+    {
+      name: "ServiceDown",
+      query:
+        "max by (cloud, proxy) (haproxy_backend_active_servers{CLOUD} + haproxy_backend_backup_servers) == 0",
+      minutes: 1,
+      severity: "critical",
+      summary: "{{ $labels.proxy }} answers on no controller",
+      cause: "An API or the database is down for all users.",
+      remedy: "`./cloud status` shows what fails. Begin with mariadb, then keystone.",
+    },
+    {
+      name: "ApiServerDown",
+      query:
+        'min by (cloud, proxy, host) (label_replace(min by (cloud, proxy, server) (haproxy_server_status{CLOUD,state="DOWN",proxy!="mariadb"}), "host", "$1", "server", "(.*)")) == 1',
+      minutes: 3,
+      severity: "warning",
+      summary: "{{ $labels.proxy }} is down on $host",
+      cause: "The API fails HAProxy's checks there. The other controllers serve its users.",
+      remedy: "See `./cloud logs HOST SERVICE`. `./cloud drift --repair` starts it.",
+    },
+    {
+      name: "ApiErrors",
+      query:
+        'sum by (cloud, proxy) (rate(haproxy_backend_http_responses_total{CLOUD,code="5xx"}[5m])) > 0.05 > 0.05 * sum by (cloud, proxy) (rate(haproxy_backend_http_responses_total{CLOUD}[5m]))',
+      minutes: 5,
+      severity: "warning",
+      summary: "requests to {{ $labels.proxy }} fail",
+      cause: "More than 5 % of the answers are errors of the server.",
+      remedy:
+        "Take a failed request's id from `./cloud logs HOST haproxy`, and follow it with `./cloud logs --request ID`.",
+    },
+    {
+      name: "CertificateExpires",
+      ...noticed("certificate"),
+      minutes: 0,
+      severity: "warning",
+      cause: "A certificate that the stack names ends within 30 days.",
+      remedy: "Replace its file, and run `./cloud up`.",
+    },
+  ],
+  graphs: [
+    {
+      title: "API requests a second",
+      query:
+        'sum by (proxy) (rate(haproxy_backend_http_responses_total{CLOUD,proxy!="prometheus"}[5m]))',
+      by: "proxy",
+      unit: "short",
+    },
+    {
+      title: "API errors a second",
+      query:
+        'sum by (proxy) (rate(haproxy_backend_http_responses_total{CLOUD,code="5xx",proxy!="prometheus"}[5m]))',
+      by: "proxy",
+      unit: "short",
+    },
+    {
+      title: "API response time",
+      query:
+        'max by (proxy) (haproxy_backend_response_time_average_seconds{CLOUD,proxy!~"mariadb.*|prometheus"})',
+      by: "proxy",
+      unit: "s",
+    },
+  ],
+};
+
+export function metricsFrontend({ addresses }: HostConfig): string[] {
+  return [
+    `bind ${addresses.management}:${METRICS_PORT}`,
+    "mode http",
+    "no log",
+    "http-request use-service prometheus-exporter",
+  ];
+}
+
+/** `END OPTION` of each, with the end in seconds since 1970. */
+function certificates({ backup, ldap, logs, openid, tls }: Cloud): string[] {
+  const authorities = Object.entries({ backup, ldap, logs, openid, tls }).map(
+    ([name, block]) => [`${name}.authority`, block?.authority] as const,
+  );
+  return [["tls.certificate", tls?.certificate] as const, ...authorities].flatMap(
+    ([option, pem]) =>
+      pem ? `${Date.parse(new X509Certificate(pem).validTo) / 1000} ${option}` : [],
+  );
+}

@@ -1,0 +1,37 @@
+import type { Cloud } from "../../config";
+import { type Files, scriptFile } from "../../core/document";
+import { secret } from "../../core/render";
+
+/** The one file in each kind of snapshot. docs/backup.md has the format. */
+export const CONTROL_PLANE = "control-plane.mbstream";
+export const STATE = "state.json";
+
+/** restic with the repository's settings, on a controller. */
+export const RESTIC = "/usr/local/sbin/openstack-ha-restic";
+
+/** A folder whose program `run` is restic with the cloud's repository. Controllers have it, and this machine while it needs it. */
+export function repositoryFiles(
+  { backup, stack }: Cloud,
+  folder: string,
+  repository = backup!.repository,
+): Files {
+  const { accessKey, authority, hostKey } = backup!;
+  const texts = {
+    cloud: stack,
+    password: secret("backup"),
+    repository,
+    ...(accessKey && { "access-key": accessKey, "secret-key": secret("backup-s3") }),
+    ...(authority && { "authority.pem": authority }),
+    ...(hostKey && { known_hosts: `backup ${hostKey}\n`, "ssh-key": secret("backup-ssh") }),
+  };
+  return {
+    ...Object.fromEntries(
+      Object.entries(texts).map(([name, content]) => [
+        `${folder}/${name}`,
+        { content, mode: "0600" },
+      ]),
+    ),
+    [`${folder}/run`]: { content: scriptFile("backup/restic.sh"), mode: "0700" },
+    ...(hostKey && { [`${folder}/ssh`]: { content: scriptFile("backup/ssh.sh"), mode: "0700" } }),
+  };
+}

@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+# backup, hourly: one stream with all databases and the services' other parts. If any of it fails, restic keeps no snapshot.
+
+take() {
+  local table
+  each_part save
+  for table in $(param tables); do sql "SELECT '$table', COUNT(*) FROM $table"; done >"$STEP_DIR/rows"
+  jq -Rn --argjson begun "$BEGUN" '{format: 1, $begun, rows: [inputs | split("\t") | {(.[0]): .[1] | tonumber}] | add}' "$STEP_DIR/rows" >"$PARTS/manifest.json"
+  # Of a controller that died during its job.
+  openstack-ha-restic unlock --quiet
+  # Otherwise this member's busy disk would slow down the writes of all. The unit ends it.
+  sql "SET GLOBAL wsrep_desync = ON"
+  cd "$WORK" || return
+  openstack-ha-restic backup --quiet --stdin-filename "$(param file)" --stdin-from-command -- \
+    sh -c 'find openstack-ha -type f -exec mbstream -c {} + && mariadb-backup --backup --user=root --galera-info --stream=mbstream --target-dir=.'
+}
+
+run_job backup take

@@ -1,0 +1,52 @@
+import { type Cloud, presentHosts } from "../../config";
+import { isLeaving } from "../../config/storage";
+import type { Alert } from "../../core/operations";
+import { hostsRunning } from "../../core/runs-on";
+import type { Service } from "../../core/service";
+import { vipUrl } from "../../core/url";
+import { PORT } from "./operations";
+
+/** What a Prometheus has to know of a cloud, be it the cloud's own or the site's. */
+
+export const overviewUrl = (cloud: Cloud): string => vipUrl(cloud, "public", PORT, "/user/");
+
+export const inCloud = ({ stack }: Cloud, query: string): string =>
+  query.replaceAll("CLOUD", `cloud="${stack}"`);
+
+export const alertsOf = (services: readonly Service[]): Alert[] =>
+  services.flatMap(({ operations }) => operations?.alerts ?? []);
+
+export function scrapeConfigs(cloud: Cloud, services: readonly Service[]): object {
+  // A lab's hosts have the machine's clock.
+  const labels = { cloud: cloud.stack, ...(cloud.backend !== "lab" && { clock: "own" }) };
+  const jobs = services.flatMap((service) => {
+    const port = service.operations?.metricsPort;
+    if (port === undefined) return [];
+    const hosts = presentHosts(hostsRunning(cloud, service)).filter((host) => !isLeaving(host));
+    return {
+      job_name: `openstack-ha-${service.name}`,
+      static_configs: hosts.map(({ addresses, name }) => ({
+        targets: [`${addresses.management}:${port}`],
+        labels: { ...labels, host: name },
+      })),
+    };
+  });
+  return { scrape_configs: jobs };
+}
+
+export function ruleGroups(cloud: Cloud, services: readonly Service[]): object {
+  const rules = alertsOf(services).map(
+    ({ cause, minutes, name, query, remedy, severity, summary }) => ({
+      alert: name,
+      expr: inCloud(cloud, query),
+      for: `${minutes * cloud.timeFactor}m`,
+      labels: { cloud: cloud.stack, severity },
+      annotations: {
+        summary: inCloud(cloud, summary).replaceAll("$host", () => "{{ $labels.host }}"),
+        description: `${cause} ${remedy}`,
+        ...(cloud.monitoring.prometheus && { runbook_url: `${overviewUrl(cloud)}#${name}` }),
+      },
+    }),
+  );
+  return { groups: [{ name: `openstack-ha-${cloud.stack}`, rules }] };
+}

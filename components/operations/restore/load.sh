@@ -1,0 +1,25 @@
+# shellcheck shell=bash
+# restore, bootstrap: MariaDB's folder has the backup, on each controller, so it doesn't matter which one Pacemaker starts first. The
+# steps of OVN and Ceph find their parts in $STEP_STATE/restore.
+
+data=/var/lib/mysql
+parts=$STEP_STATE/restore
+
+load() {
+  [[ ! -e $data/grastate.dat ]] ||
+    fail "expected $STEP_HOST to be reinstalled, got a member of Galera in $data. Its data is untouched. Fix: reinstall the host, or remove backup.restore"
+  # What the package has created, or an interrupted run.
+  find "$data/" -mindepth 1 -maxdepth 1 ! -name 'debian-*.flag' ! -name lost+found -exec rm -r {} +
+  rm -rf "$parts"
+  openstack-ha-restic dump --no-lock "$(param id)" "/$(param file)" | mbstream -x -C "$data"
+  chmod 700 "$data/openstack-ha"
+  mv "$data/openstack-ha" "$parts"
+  [[ $(jq .format "$parts/manifest.json") == 1 ]] || fail "expected a backup of format 1, got another. Fix: use the version of this program that made it"
+  mariadb-backup --prepare --target-dir="$data"
+  chown -R mysql: "$data/"
+  [[ $(param all_monitors) == false ]] || param tag >"$parts/all-monitors"
+  sync --file-system "$data" "$parts"
+  param tag | write_state started/restore
+}
+
+[[ $(param controller) == false ]] || is_noted restore "$(param tag)" || change "databases from the backup" load

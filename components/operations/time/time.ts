@@ -1,0 +1,87 @@
+import { otherControllers } from "../../config";
+import { type Check, withParams } from "../../core/document";
+import { dropInPath, lines } from "../../core/render";
+import { type Service, type ServiceFiles, type Target, udp } from "../../core/service";
+import { operations } from "./operations";
+
+const CONF = "/etc/chrony/chrony.conf";
+const FILES = [CONF, dropInPath("chrony")];
+const UNITS = ["chrony.service"];
+
+const check: Check = () => ({ params: { units: UNITS, urls: [] }, verify: "lib/verify-api.sh" });
+
+/** chrony. It has no `units`: it sleeps too long for the watchdog, and has to run on when the option is removed. */
+export const time: Service = {
+  name: "time",
+  layer: "operations",
+  roles: ["controller", "compute", "network", "storage"],
+  rare: true,
+  when: (cloud) => cloud.time.enabled,
+  mode: "per host",
+  manager: "systemd",
+  why: "the controllers get the time from outside, and the other hosts from them",
+  whenItDies: "systemd restarts it. Without servers outside, the controllers agree on a time",
+  health: "its unit runs",
+  memoryMiB: 0,
+  operations,
+  packages: ["chrony"],
+  ports: [udp(123, "NTP")],
+  impacts: [
+    {
+      files: FILES,
+      how: "restarts",
+      what: "chrony",
+      turns: false,
+      notice: "nobody",
+      apiCallsMayFail: false,
+    },
+  ],
+  check,
+  stages: {
+    start: {
+      content: (target) => ({
+        ...withParams(check(target.cloud, target.host), { files: FILES }),
+        files: files(target),
+        script: ["lib/restart-at-once.sh", "lib/start-units.sh"],
+      }),
+    },
+  },
+};
+
+function files({ cloud, host }: Target): ServiceFiles {
+  const server = (name: string): string => `server ${name} iburst`;
+  const { servers } = cloud.time;
+  const ofController = [
+    ...(servers.length > 0 ? servers.map(server) : ["pool 2.debian.pool.ntp.org iburst"]),
+    `allow ${cloud.networks.management.cidr}`,
+    "local stratum 10 orphan",
+  ];
+  return {
+    [CONF]: {
+      content: lines(
+        ...otherControllers(cloud, host).map(server),
+        ...(host.roles.includes("controller") ? ofController : []),
+        "driftfile /var/lib/chrony/chrony.drift",
+        // Only at its start: a later jump would end Ceph's leases and the cluster's locks.
+        "makestep 1 3",
+        "rtcsync",
+      ),
+    },
+    [dropInPath("chrony")]: {
+      content: lines(
+        "[Service]",
+        "Restart=on-failure",
+        // A container has its machine's clock, and must only watch it.
+        ...(host.confinesGuests
+          ? []
+          : [
+              "ExecStart=",
+              "ExecStart=!/usr/sbin/chronyd -x",
+              "",
+              "[Unit]",
+              "ConditionCapability=",
+            ]),
+      ),
+    },
+  };
+}

@@ -1,0 +1,65 @@
+import type { Cloud, HostConfig } from "../../config";
+import { closedBy, type HostUpdate } from "../../config/update-record";
+import { lines } from "../../core/render";
+import type { Service } from "../../core/service";
+
+export const RECORD = "/etc/openstack-ha/last-update";
+
+/** It puts each host's part of the record into the plan, for previews. components/guards/rollout.ts does the work. */
+export const updates: Service = {
+  name: "updates",
+  layer: "operations",
+  roles: ["controller", "compute", "network", "storage"],
+  rare: true,
+  when: ({ update }) => update !== undefined,
+  mode: "per host",
+  why: "which versions of Debian's packages the host has got",
+  whenItDies: "nothing runs that could die",
+  health: "no package is half installed",
+  memoryMiB: 0,
+  packages: [],
+  ports: [],
+  impacts: [],
+  check: () => ({ verify: "updates/verify.sh" }),
+  stages: {
+    configure: {
+      content: ({ cloud, host }) => {
+        const update = updateOf(cloud, host);
+        if (!update) return { absent: [RECORD] };
+        const { packages, reboot, restarts } = update;
+        return {
+          files: { [RECORD]: { content: recordText(cloud, update) } },
+          params: { closes: closedBy(update), packages: Object.keys(packages), reboot, restarts },
+        };
+      },
+    },
+  },
+};
+
+export function updateOf({ update }: Cloud, { name }: HostConfig): HostUpdate | undefined {
+  return update?.groups.find(({ hosts }) => hosts.includes(name));
+}
+
+export function recordText(
+  { updates: { snapshot = "" } }: Cloud,
+  { packages }: HostUpdate,
+): string {
+  return lines(
+    `# Debian's archive at ${snapshot}`,
+    ...Object.entries(packages).map(([name, { closes = [], from = "none", to = "none" }]) =>
+      [name, from, "->", to, ...closes].join(" "),
+    ),
+  );
+}
+
+/** What restarts by default. */
+export function updatedUnits({
+  operations,
+  ownUnits = [],
+  units = [],
+}: Service): readonly string[] {
+  return (
+    operations?.update?.units ??
+    [...units, ...ownUnits].filter((unit) => /\.(service|target)$/.test(unit))
+  );
+}

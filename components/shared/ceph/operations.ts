@@ -1,0 +1,58 @@
+import type { Operations } from "../../core/operations";
+
+export const operations: Operations = {
+  metricsPort: 9283,
+  notices: { script: "ceph/notices.sh" },
+  backup: { script: "ceph/backup.sh" },
+  update: { scripts: ["ceph/update.sh"] },
+  alerts: [
+    {
+      name: "CephError",
+      query: "max by (cloud) (ceph_health_status{CLOUD}) == 2",
+      minutes: 1,
+      severity: "critical",
+      summary: "Ceph reports an error",
+      cause: "Data is damaged or out of reach, or an OSD is full.",
+      remedy: "See `ceph health detail` on a storage host.",
+    },
+    {
+      name: "CephWarning",
+      query:
+        "max by (cloud, name) (ceph_health_detail{CLOUD}) == 1 and on (cloud) ceph_health_status > 0",
+      minutes: 15,
+      severity: "warning",
+      summary: "Ceph warns of {{ $labels.name }}",
+      cause: "Ceph has not repaired this by itself.",
+      remedy: "See `ceph health detail` on a storage host.",
+    },
+    {
+      name: "CephMonitorDown",
+      query: "min by (cloud, ceph_daemon) (ceph_mon_quorum_status{CLOUD}) == 0",
+      minutes: 3,
+      severity: "warning",
+      summary: "{{ $labels.ceph_daemon }} is out of quorum",
+      cause:
+        "The monitor has stopped, or its clock or disk is bad. Without a majority, all volumes stop.",
+      remedy: "See `./cloud logs HOST ceph`.",
+    },
+    {
+      name: "CephOsdDown",
+      query: "min by (cloud, ceph_daemon) (ceph_osd_up{CLOUD}) == 0",
+      minutes: 3,
+      severity: "warning",
+      summary: "{{ $labels.ceph_daemon }} is down",
+      cause: "Its disk or host has failed.",
+      remedy:
+        "`ceph osd tree` names the host. For a broken disk, see `./cloud host replace-disk --help`.",
+    },
+  ],
+  graphs: [
+    {
+      title: "Ceph's reads and writes",
+      query:
+        "sum by (name) ((rate(ceph_pool_rd_bytes{CLOUD}[5m]) + rate(ceph_pool_wr_bytes[5m])) * on (instance, pool_id) group_left (name) ceph_pool_metadata)",
+      by: "name",
+      unit: "Bps",
+    },
+  ],
+};
