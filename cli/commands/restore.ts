@@ -66,10 +66,14 @@ export async function run(
   const write = ({ after, file }: Edit): void => {
     writeProjectFile(file, after);
   };
+  // The new controllers install the recorded state of the archive anyway.
+  if (cloud.update) write(planEdit(stack, ["updates", "record"], undefined));
+  for (const { name: host, restores = 0 } of controllers.length === 1 ? controllers : [])
+    write(planHostEdit(stack, host, "restores", restores + 1));
   write(planEdit(stack, ["backup", "restore"], { id, rebuild }));
   for (const host of controllers) write(planHostEdit(stack, host.name, "rebuild", rebuild));
   console.log(
-    "The stack has the restore now. If it stops, go on with ./cloud up, and then ./cloud restore --compare.",
+    'The stack has the restore now. If it fails, see "If a restore stops" in docs/backup.md.',
   );
   Object.assign(process.env, skipping("backup"));
   await up(stack, { yes: true, skipFirstServer: true });

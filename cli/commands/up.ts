@@ -2,6 +2,7 @@ import { PARALLEL } from "../../components/core/pulumi";
 import { isOfCloud, nameOf } from "../../components/core/state";
 import { plural } from "../../components/core/text";
 import { skipping } from "../../components/guards/skip";
+import { backUpState } from "../../components/guards/state-backup";
 import { hasCompute } from "../../components/services";
 import { COULD_NOT_RUN } from "../program";
 import { changeLines, Progress } from "../progress";
@@ -71,6 +72,11 @@ export async function run(
     env,
   );
   if (pending.length > 0) forgetPending(name);
+  // The program has saved it before Pulumi's last deletions.
+  if (cloud.backup)
+    await backUpState(cloud).catch((error: unknown) => {
+      console.error(`warning: the stack's state is not backed up: ${(error as Error).message}`);
+    });
   const next =
     progress.creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
   progress.print(`\nThe cloud ${name} is ready.${next}`);

@@ -74,6 +74,8 @@ export interface HostConfig {
   readonly state: Settings["hosts"][number]["state"];
   /** Starts at 1; raised by one for each reinstallation. */
   readonly rebuild: number;
+  /** How many of those began with a backup. */
+  readonly restores?: number;
   readonly replacedDisks: number;
   /** By purpose. */
   readonly addresses: Readonly<Record<NetworkName, string>>;

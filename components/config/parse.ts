@@ -282,6 +282,7 @@ function hostConfig(
     ...(host.groups ? { groups: host.groups } : {}),
     state: host.state,
     rebuild: host.rebuild,
+    ...(host.restores && { restores: host.restores }),
     replacedDisks: host.replacedDisks,
     addresses,
     ssh: {

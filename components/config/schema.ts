@@ -210,6 +210,11 @@ const host = z.strictObject({
   rebuild: integer(1, 1000, 1).describe(
     "`./cloud host replace` raises it, to reinstall a lost host. Default 1.",
   ),
+  restores: integer(1, 1000)
+    .describe(
+      "`./cloud restore` raises it for the only controller: so many of its reinstallations kept the databases. Default none.",
+    )
+    .optional(),
   replacedDisks: integer(0, 100000, 0).describe(
     "`./cloud host replace-disk` raises it, so that `up` looks for a new disk at an old path. Default 0.",
   ),

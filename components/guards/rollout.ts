@@ -3,7 +3,7 @@ import { type Cloud, type HostConfig, presentHosts, type Role } from "../config"
 import type { StepDocument } from "../core/document";
 import { type Task, taskDocument } from "../core/jobs";
 import type { Service } from "../core/service";
-import { documentOf, type State } from "../core/state";
+import { CLOUD, documentOf, type State } from "../core/state";
 import { grouped, plural } from "../core/text";
 import { aptParams } from "../operations/updates/apt";
 import { RECORD, recordText, updatedUnits, updateOf } from "../operations/updates/updates";
@@ -37,19 +37,35 @@ export function inOrder<T extends Turn>(turns: readonly T[]): T[] {
   return turns.toSorted((a, b) => rank(a) - rank(b));
 }
 
+/** The update comes before the same `up`'s other changes, so its checks have to expect the cloud as it is. */
+function asDeployed(planned: Cloud, resources: State["resources"]): Cloud {
+  const last = (resources.find(({ type }) => type === CLOUD)?.outputs?.configuration ??
+    planned) as Cloud;
+  const present = new Set(presentHosts(planned.hosts).map(({ name }) => name));
+  return {
+    ...planned,
+    ...last,
+    hosts: last.hosts.map((host) => (present.has(host.name) ? host : { ...host, state: "absent" })),
+    update: planned.update!,
+    updates: planned.updates,
+  };
+}
+
 /** Installs a recorded update, host by host (docs/decisions/0053). Each host remembers how far it is. */
 export class Rollout {
   /** Those whose part of the record is not in the state yet. A new host installs the recorded archive anyway. */
   readonly hosts: readonly HostConfig[];
+  private readonly cloud: Cloud;
   /** What the last `up` has applied, by host. */
   private readonly applied: ReadonlyMap<string, readonly StepDocument[]>;
 
   constructor(
-    private readonly cloud: Cloud,
+    planned: Cloud,
     { resources }: State,
     private readonly login: Login,
     private readonly say: Say,
   ) {
+    const cloud = (this.cloud = asDeployed(planned, resources));
     const documents = resources.flatMap((each) => documentOf(each) ?? []);
     this.applied = new Map(
       grouped(documents, ({ step }) => step.host).map((own) => [own[0]!.step.host, own]),
@@ -79,7 +95,7 @@ export class Rollout {
         // The check after a host is the one before the next.
         if (i === 0)
           await this.needHealth(`before the update of ${host.name}`, isBegun ? host : undefined);
-        await this.update(host);
+        await this.update(host, isBegun);
       } catch (error) {
         throw new Error(
           `the update stopped at ${host.name}, with ${plural(ordered.length - i - 1, "other host")} to go. The next up resumes there.\n${(error as Error).message}`,
@@ -89,7 +105,7 @@ export class Rollout {
     }
   }
 
-  private async update(host: HostConfig): Promise<void> {
+  private async update(host: HostConfig, resumes: boolean): Promise<void> {
     const { cloud, login, say } = this;
     const { packages, reboot, restarts } = updateOf(cloud, host)!;
     const services = servicesOf(cloud, host).filter(
@@ -106,14 +122,17 @@ export class Rollout {
     await this.packages(host, "download");
     await this.packages(host, "begin");
     if (moves) await (await nova()).empty(say);
+    else if (reboot && host.roles.includes("compute"))
+      say(`${host.name}: its servers (VMs) shut down, and start again after the boot`);
     say(`${host.name}: installing ${plural(Object.keys(packages).length, "package")}`);
-    for (const service of services.toReversed()) await this.service(host, service, "before");
+    for (const service of services.toReversed())
+      await this.service(host, service, "before", resumes);
     await this.packages(host, "install");
     await this.writeFiles(host);
     if (reboot) await rebootHost(cloud, host, undefined, say);
     else if (services.length > 0)
       say(`${host.name}: restarting ${services.map(({ name }) => name).join(", ")}`);
-    for (const service of services) await this.service(host, service, "after");
+    for (const service of services) await this.service(host, service, "after", resumes);
     await this.needHealth(`after the update of ${host.name}`);
     if (moves) await (await nova()).update({ status: "enabled" });
     await this.packages(host, "end");
@@ -165,6 +184,7 @@ export class Rollout {
     host: HostConfig,
     service: Service,
     phase: "before" | "after",
+    resumes: boolean,
   ): Promise<string[]> {
     const { cloud } = this;
     const { params, secrets = [], verify = [] } = service.check(cloud, host);
@@ -181,6 +201,7 @@ export class Rollout {
         alone: hostsRunning(cloud, service).length === 1,
         phase,
         reboot: updateOf(cloud, host)!.reboot,
+        resumes,
         updated: updatedUnits(service),
       },
       secrets,

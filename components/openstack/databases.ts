@@ -8,8 +8,11 @@ import { asRebuilt } from "../hosts/host";
  * delete the former: the provider fails for some things that are gone.
  */
 
-const onlyController = (cloud: Cloud): Cloud["hosts"][number] | undefined =>
-  cloud.hosts.find((host) => isOnlyController(cloud, host));
+/** As if it had not been reinstalled for its restores, which bring the content back. */
+function onlyController(cloud: Cloud): { rebuild: number } | undefined {
+  const host = cloud.hosts.find((each) => isOnlyController(cloud, each));
+  return host && { rebuild: host.rebuild - (host.restores ?? 0) };
+}
 
 /** A resource's name that changes with the databases. Pulumi ignores `deletedWith` for what it deletes before a replacement. */
 export function inDatabases(cloud: Cloud, name: string): string {

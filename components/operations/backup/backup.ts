@@ -97,7 +97,6 @@ function jobs(target: Target): ServiceFiles {
       description: "Restore the newest backup into a throw-away server",
       when: ["OnCalendar=03:30"],
       work: work("check"),
-      options: ["Nice=10"],
     }),
   };
 }

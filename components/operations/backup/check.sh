@@ -1,19 +1,21 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154
 # backup, nightly: a throw-away server starts from the newest backup, and has what the cloud had then. Only then are old backups removed.
 
-socket=$WORK/socket
+socket=$WORK/data/socket
 restored() { sql "$1" --socket="$socket"; }
 
 start_server() {
   local size free
   size=$(du -sk --exclude galera.cache /var/lib/mysql/ | cut -f1) free=$(df --output=avail "$WORK" | tail -n 1)
   ((free > 2 * size)) || fail "expected $((size / 512)) MiB free in $STEP_STATE, got $((free / 1024))"
-  mkdir "$WORK/data"
+  mkdir -m 700 "$WORK/data"
   openstack-ha-restic dump --no-cache --path "/$(param file)" latest "/$(param file)" | mbstream -x -C "$WORK/data"
-  mv -T "$WORK/data/openstack-ha" "$PARTS"
+  tar -x -f "$WORK/data/openstack-ha.tar" -C "$PARTS"
+  rm "$WORK/data/openstack-ha.tar"
   mariadb-backup --prepare --target-dir="$WORK/data"
-  chown -R mysql: "$WORK"
-  mariadbd --no-defaults --user=mysql --datadir="$WORK/data" --socket="$socket" --pid-file="$WORK/pid" --log-error="$WORK/server.log" --skip-networking &
+  chmod 711 "$WORK"
+  chown -R mysql: "$WORK/data"
+  mariadbd --no-defaults --user=mysql --datadir="$WORK/data" --socket="$socket" --skip-networking &
   # shellcheck disable=SC2064 # this process
   trap "kill -KILL $!" EXIT
   wait_for "$START_SECONDS" "the throw-away server" restored "SELECT 1"
@@ -38,6 +40,7 @@ check() {
   start_server
   compare
   each_part check_saved
+  [[ -z $lacking ]] || fail "the backup has sound databases, but lacks:$lacking"
   openstack-ha-restic check --quiet --read-data-subset=2%
   openstack-ha-restic forget --quiet --prune --keep-within 2d --keep-daily "$(param keep_days)" --keep-weekly "$(param keep_weeks)"
 }

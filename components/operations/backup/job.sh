@@ -2,8 +2,8 @@
 # backup: what both jobs share. Their timers run on all controllers, and their results are in the database.
 
 WORK=$STEP_STATE/backup
-# In a backup, beside the files of MariaDB.
-PARTS=$WORK/openstack-ha
+# What a backup has besides the files of MariaDB.
+PARTS=$WORK/parts
 BEGUN=$EPOCHSECONDS
 
 # The last member of Galera that takes no writes. One whose own database is down leaves the work to the others.
@@ -12,14 +12,18 @@ is_chosen() {
     ORDER BY BINARY node_name IN (SELECT name FROM openstack_ha.writer), node_name DESC LIMIT 1") == "$STEP_HOST" ]]
 }
 
-# each_part FUNCTION: of each service's backup.sh, with that service's folder.
+# each_part FUNCTION: of each service's backup.sh, with that service's folder. A part that fails is left out, and named in `lacking`:
+# the databases need their backup also while Ceph is down.
 each_part() {
   local script name
+  lacking=
   for script in $(param parts); do
     name=$(basename "${script%/*}")
     mkdir -p "$PARTS/$name"
+    # In the background, because `set -e` doesn't count before `||`.
     # shellcheck disable=SC1090
-    (. "$script" && "$1" "$PARTS/$name")
+    (. "$script" && "$1" "$PARTS/$name") &
+    wait $! || { rm -r "${PARTS:?}/$name" && lacking+=" $name"; }
   done
 }
 
@@ -47,6 +51,7 @@ run_job() {
   tail -n 40 "$STEP_DIR/log"
   reason=$(<"$STEP_DIR/error")
   reason=${reason:-$(grep -m 1 '^Fatal' "$STEP_DIR/log" || tail -n 1 "$STEP_DIR/log")}
+  reason=${reason%.}
   note "$1" "error = FROM_BASE64('$(printf 'on %s: %s' "$STEP_HOST" "${reason:0:300}" | base64 -w 0)')"
   fail "$reason"
 }

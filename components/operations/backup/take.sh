@@ -1,5 +1,5 @@
-# shellcheck shell=bash
-# backup, hourly: one stream with all databases and the services' other parts. If any of it fails, restic keeps no snapshot.
+# shellcheck shell=bash disable=SC2154
+# backup, hourly: one stream with all databases and the services' other parts. If the stream fails, restic keeps no snapshot.
 
 take() {
   local table
@@ -11,8 +11,10 @@ take() {
   # Otherwise this member's busy disk would slow down the writes of all. The unit ends it.
   sql "SET GLOBAL wsrep_desync = ON"
   cd "$WORK" || return
+  tar -c -f openstack-ha.tar -C "$PARTS" .
   openstack-ha-restic backup --quiet --stdin-filename "$(param file)" --stdin-from-command -- \
-    sh -c 'find openstack-ha -type f -exec mbstream -c {} + && mariadb-backup --backup --user=root --galera-info --stream=mbstream --target-dir=.'
+    sh -c 'mbstream -c openstack-ha.tar && mariadb-backup --backup --user=root --galera-info --stream=mbstream --target-dir=.'
+  [[ -z $lacking ]] || fail "it has the databases, but lacks:$lacking"
 }
 
 run_job backup take

@@ -67,7 +67,6 @@ function purgeJob(target: Target): ServiceFiles {
     name: "purge",
     description: "Remove deleted rows and ended sessions from the databases",
     when: ["OnCalendar=02:40"],
-    options: ["Nice=10"],
     work: {
       service: "housekeeping-job",
       stage: "purge",

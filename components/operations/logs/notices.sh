@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# logs, notices: rsyslog has given up on the server for now.
+# logs, notices: rsyslog has no connection to the server.
 
-run=$(systemctl show --property InvocationID --value openstack-ha-logs.service)
-state=$(journalctl --quiet --output cat --lines 200 "_SYSTEMD_INVOCATION_ID=$run" | sed -nE "s/.*action 'shipping' (suspended|resumed).*/\1/p" | tail -n 1)
-[[ $state != suspended ]] || attention logs "the log server takes no logs. Fix: see \`journalctl -u openstack-ha-logs\`"
+process=$(systemctl show --property MainPID --value openstack-ha-logs.service)
+[[ $(ss --tcp --processes --numeric state established) == *"pid=$process,"* ]] ||
+  attention logs "the log server takes no logs. Fix: see \`journalctl -u openstack-ha-logs\`"

@@ -121,7 +121,7 @@ function alertmanagerFiles({ cloud, host }: Target): ServiceFiles {
       content: yaml(alertmanagerConf(cloud)),
       validate: ["amtool", "check-config", "{}"],
     },
-    "/etc/amtool/config.yml": {
+    "/etc/prometheus/amtool.yml": {
       content: yaml({ "alertmanager.url": hostUrl(management, ALERTS_PORT) }),
     },
     ...withFlags("prometheus-alertmanager", [

@@ -2,8 +2,8 @@
 # restore, verify: Neutron and OVN agree again, and the backup's files are gone.
 
 finish_cloud() {
-  # OVN's part of a backup is some moments older than Neutron's.
-  [[ ! -d $STEP_STATE/restore/ovn ]] || as neutron neutron-ovn-db-sync-util --config-file /etc/neutron/neutron.conf \
+  # OVN's part of a backup is some moments older than Neutron's, or is missing.
+  [[ ! -e /etc/neutron/neutron.conf ]] || as neutron neutron-ovn-db-sync-util --config-file /etc/neutron/neutron.conf \
     --config-file /etc/neutron/plugins/ml2/ml2_conf.ini --ovn-neutron_sync_mode repair ||
     fail "expected Neutron to bring OVN up to date, got an error from neutron-ovn-db-sync-util. Fix: see the log"
   # The backup was taken before its own result was noted.

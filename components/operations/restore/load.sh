@@ -12,8 +12,9 @@ load() {
   find "$data/" -mindepth 1 -maxdepth 1 ! -name 'debian-*.flag' ! -name lost+found -exec rm -r {} +
   rm -rf "$parts"
   openstack-ha-restic dump --no-lock "$(param id)" "/$(param file)" | mbstream -x -C "$data"
-  chmod 700 "$data/openstack-ha"
-  mv "$data/openstack-ha" "$parts"
+  mkdir -m 700 "$parts"
+  tar -x -f "$data/openstack-ha.tar" -C "$parts"
+  rm "$data/openstack-ha.tar"
   [[ $(jq .format "$parts/manifest.json") == 1 ]] || fail "expected a backup of format 1, got another. Fix: use the version of this program that made it"
   mariadb-backup --prepare --target-dir="$data"
   chown -R mysql: "$data/"

@@ -35,6 +35,8 @@ case $(param phase) in
   install)
     export NEEDRESTART_SUSPEND=1
     (install_packages --fix-broken --mark-auto "${wanted[@]}") || fail "expected apt-get to install the update, got: $(verify && echo an error)"
+    # Some daemons end with an error when they are stopped.
+    systemctl reset-failed
     ;;
   end) rm -r "$STEP_STATE/update" ;;
 esac

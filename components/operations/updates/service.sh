@@ -11,7 +11,14 @@ done
 before_update() { ((${#apis[@]} == 0)) || drain_units "${apis[@]}"; }
 
 # After that, unless the host reboots.
-after_update() { systemctl try-restart "${updated[@]}" || wait_for "$START_SECONDS" "$STEP_SERVICE restarted" verify; }
+after_update() {
+  local unit due=()
+  # Also what an earlier try has left down.
+  for unit in "${updated[@]}"; do
+    if systemctl is-active --quiet "$unit" || [[ $(systemctl is-enabled "$unit") == enabled ]]; then due+=("$unit"); fi
+  done
+  ((${#due[@]} == 0)) || systemctl restart "${due[@]}" || wait_for "$START_SECONDS" "$STEP_SERVICE restarted" verify
+}
 
 # When the service is healthy again.
 finish_update() { ((${#apis[@]} == 0)) || undrain_units "${apis[@]}"; }

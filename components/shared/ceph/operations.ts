@@ -5,10 +5,11 @@ export const operations: Operations = {
   notices: { script: "ceph/notices.sh" },
   backup: { script: "ceph/backup.sh" },
   update: { scripts: ["ceph/update.sh"] },
+  // The manager's exporter restarts whenever it reconnects to a monitor. A missed scrape must not end an alert.
   alerts: [
     {
       name: "CephError",
-      query: "max by (cloud) (ceph_health_status{CLOUD}) == 2",
+      query: "max by (cloud) (last_over_time(ceph_health_status{CLOUD}[2m])) == 2",
       minutes: 1,
       severity: "critical",
       summary: "Ceph reports an error",
@@ -18,7 +19,7 @@ export const operations: Operations = {
     {
       name: "CephWarning",
       query:
-        "max by (cloud, name) (ceph_health_detail{CLOUD}) == 1 and on (cloud) ceph_health_status > 0",
+        "max by (cloud, name) (last_over_time(ceph_health_detail{CLOUD}[2m])) == 1 and on (cloud) last_over_time(ceph_health_status{CLOUD}[2m]) > 0",
       minutes: 15,
       severity: "warning",
       summary: "Ceph warns of {{ $labels.name }}",
@@ -27,7 +28,7 @@ export const operations: Operations = {
     },
     {
       name: "CephMonitorDown",
-      query: "min by (cloud, ceph_daemon) (ceph_mon_quorum_status{CLOUD}) == 0",
+      query: "min by (cloud, ceph_daemon) (last_over_time(ceph_mon_quorum_status{CLOUD}[2m])) == 0",
       minutes: 3,
       severity: "warning",
       summary: "{{ $labels.ceph_daemon }} is out of quorum",
@@ -37,7 +38,7 @@ export const operations: Operations = {
     },
     {
       name: "CephOsdDown",
-      query: "min by (cloud, ceph_daemon) (ceph_osd_up{CLOUD}) == 0",
+      query: "min by (cloud, ceph_daemon) (last_over_time(ceph_osd_up{CLOUD}[2m])) == 0",
       minutes: 3,
       severity: "warning",
       summary: "{{ $labels.ceph_daemon }} is down",

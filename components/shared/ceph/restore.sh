@@ -42,6 +42,7 @@ recover_together() {
 # Daemons get new keys, and the plan's users have theirs. This is for shares, and for what an operator has added.
 load_settings() {
   local entry known
+  [[ -d $RESTORED/ceph ]] || return 0
   known=$(ceph auth ls --format json | jq -r '.auth_dump[].entity')
   KNOWN=$known awk '/^\[/ { name = substr($0, 2, length($0) - 2); wanted = name ~ /^client\./ && !index("\n" ENVIRON["KNOWN"] "\n", "\n" name "\n") } wanted' \
     "$RESTORED/ceph/keyring" >"$STEP_DIR/keyring"
