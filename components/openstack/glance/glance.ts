@@ -84,6 +84,8 @@ const api = apiService({
     DEFAULT: {
       bind_host: management,
       bind_port: PORT,
+      // Glance would read a whole snapshot for its hash, and meanwhile refuse to delete it.
+      do_secure_hash: false,
       enabled_backends: `${store(cloud)}:${store(cloud)}`,
       enabled_import_methods: "[glance-direct,web-download]",
       // So that Cinder and Nova make copies of an image in Ceph instead of fetching it.
