@@ -22,8 +22,9 @@ export interface Inventory {
   readonly silent: ReadonlyMap<string, string>;
 }
 
+/** With the deleted ones: a disk that one of them has left behind is not younger. */
 const SERVERS =
-  "SELECT 'server', uuid, host IS NOT NULL AND launched_at IS NOT NULL, COALESCE(host, '') FROM nova.instances WHERE deleted = 0;";
+  "SELECT 'server', uuid, deleted = 0 AND host IS NOT NULL AND launched_at IS NOT NULL, COALESCE(host, '') FROM nova.instances;";
 const IN_CEPH = `SELECT 'volume', COALESCE(_name_id, id), status IN ('available', 'in-use') AND cluster_name IS NOT NULL, '' FROM cinder.volumes WHERE deleted = 0;
 SELECT 'image', id, id IN (SELECT image_id FROM glance.image_locations WHERE value LIKE 'rbd:%'), '' FROM glance.images WHERE deleted = 0;`;
 

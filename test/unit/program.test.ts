@@ -584,6 +584,9 @@ const OTHER_VALUES: Readonly<Record<string, unknown>> = {
   "vips.internal": "10.77.0.99",
   "vips.public": "10.77.3.99",
   "content.debianImage": false,
+  "monitoring.enabled": false,
+  "time.enabled": false,
+  "updates.snapshot": "20261202T000000Z",
   "ceph.replicas": 2,
   "ceph.minReplicas": 1,
   "tls.authority": "test/fixtures/tls/renewed.pem",
@@ -592,6 +595,13 @@ const OTHER_VALUES: Readonly<Record<string, unknown>> = {
   "content.floatingPool.start": "10.77.3.140",
   "content.floatingPool.end": "10.77.3.240",
 };
+const BACKUP = [
+  "backup",
+  {
+    repository: "sftp:vault@10.77.0.1:/srv",
+    hostKey: `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${"A".repeat(43)}`,
+  },
+] as const;
 const TLS: readonly [string, unknown] = ["tls", five.options.tls];
 /** What has to be set beside an option or a secret's version, before and after. */
 const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
@@ -599,6 +609,13 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
   "ceph.replicas": ["ceph.minReplicas", 1],
   "ceph.heartbeatSeconds": ["ceph.heartbeatGraceSeconds", 12],
   "content.flavors": ["computeGroups", [{ name: "fast" }]],
+  backup: BACKUP,
+  "backup-ssh": BACKUP,
+  "ceph-backup": BACKUP,
+  logs: ["logs", { server: "10.77.0.1" }],
+  monitoring: ["monitoring.enabled", true],
+  time: ["time.enabled", true],
+  updates: ["updates.snapshot", "20261201T080000Z"],
   "tls-public": TLS,
   "tls.authority": TLS,
   "tls.certificate": TLS,
@@ -624,7 +641,7 @@ test.serial(
       if (changed.length === 0) idle.push(name);
     };
     const withBeside = (name: string) => {
-      const beside = BESIDE[name];
+      const beside = BESIDE[name] ?? BESIDE[name.split(".")[0]!];
       return (
         beside &&
         ((each: Options): void => {
@@ -691,6 +708,9 @@ test.serial(
         "ceph-start-new",
         "ceph-verify-new",
         "host-new",
+        "housekeeping-configure-new",
+        "housekeeping-install-new",
+        "housekeeping-start-new",
         "lab-disk-new",
         "lab-host-new",
         "watchdog-configure-new",
@@ -731,6 +751,8 @@ test.serial("the first guests' hosts leave what controllers alone have as it is"
       "base-secrets",
       "haproxy-configure",
       "haproxy-start",
+      "housekeeping-configure",
+      "housekeeping-start",
       "lab-image-controller",
       "lab-machine",
       "watchdog-configure",

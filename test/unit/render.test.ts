@@ -76,6 +76,13 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "highAvailability",
       "fencing.method",
       "instanceHa.enabled",
+      // These exclude what it sets.
+      "logs.tls",
+      "backup.accessKey",
+      "backup.authority",
+      "backup.restore.id",
+      "backup.restore.rebuild",
+      "monitoring.prometheus",
       "seed",
       "sshPrivateKey",
       "tlsPrivateKey",
@@ -159,8 +166,8 @@ test("a service's own check asks what HAProxy asks", (t) => {
   for (const { name } of [development, five]) {
     for (const { document } of stepsOf(plans.get(name)!)) {
       const { service, stage, host } = document.step;
-      // Keystone and the database are asked for more.
-      if (stage !== "start" || ["keystone", "mariadb"].includes(service)) continue;
+      // Keystone, the database and Prometheus are asked for more.
+      if (stage !== "start" || ["keystone", "mariadb", "prometheus"].includes(service)) continue;
       const { url, urls } = (document.params ?? {}) as { url?: string; urls?: string[] };
       const { frontends = [] } = SERVICES.find((entry) => entry.name === service)!;
       const { management } = cloudOf(clouds.find((each) => each.name === name)!).hosts.find(
@@ -190,7 +197,7 @@ test("a unit is started again for each file that its configure step writes", (t)
       const configure = steps.find(
         ({ document: { step } }) =>
           step.service === service && step.stage === "configure" && step.host === host,
-      )!;
+      ) ?? { document };
       t.deepEqual(
         // Horizon restarts for the panels of other services too.
         files
@@ -202,9 +209,13 @@ test("a unit is started again for each file that its configure step writes", (t)
           // host shuts down. RabbitMQ's rejoin script is read each time it runs.
           .filter(
             (file) =>
-              !/\/(?:fernet|credential)-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
+              !/\/credential-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
                 file,
               ),
+          )
+          // Each run of a job reads its files, as each visit does those of the overview.
+          .filter(
+            (file) => !/\/jobs\/|\/openstack-job-|\/token.keys|\/overview\/|\/amtool/.test(file),
           )
           // The watch over the links has its own list. nova-compute reads the disks for each resize, and the step itself loads the flows.
           .filter(

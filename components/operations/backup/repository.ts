@@ -17,10 +17,10 @@ export function repositoryFiles(
 ): Files {
   const { accessKey, authority, hostKey } = backup!;
   const texts = {
-    cloud: stack,
+    cloud: `${stack}\n`,
     password: secret("backup"),
-    repository,
-    ...(accessKey && { "access-key": accessKey, "secret-key": secret("backup-s3") }),
+    repository: `${repository}\n`,
+    ...(accessKey && { "access-key": `${accessKey}\n`, "secret-key": secret("backup-s3") }),
     ...(authority && { "authority.pem": authority }),
     ...(hostKey && { known_hosts: `backup ${hostKey}\n`, "ssh-key": secret("backup-ssh") }),
   };

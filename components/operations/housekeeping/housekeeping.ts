@@ -30,16 +30,17 @@ export const housekeeping: Service = {
   impacts: [],
   check,
   stages: {
-    start: {
+    configure: {
       content: (target) => ({
-        ...check(target.cloud, target.host),
         files: {
           ...rotationFiles(target),
           ...usageJob(target),
           ...(isController(target.host) && purgeJob(target)),
         },
-        script: "lib/start-timers.sh",
       }),
+    },
+    start: {
+      content: ({ cloud, host }) => ({ ...check(cloud, host), script: "lib/start-timers.sh" }),
     },
   },
 };

@@ -75,7 +75,7 @@ function addGraph({ by, query, title, unit }) {
         }),
       );
     drawn?.destroy();
-    drawn = undefined;
+    drawn = null;
     if (result.length === 0) return legend.replaceChildren("No data yet");
     describe(POINTS);
     drawn = new Dygraph(plot, rows, {
