@@ -33,7 +33,7 @@ export function givenSecrets({
 }: Users): string[] {
   return [
     ...(ceph?.external ? CEPH_KEYS : []),
-    ...(backup?.accessKey ? ["backup-s3"] : []),
+    ...(backup?.accessKey ? ["backup-bucket"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),
     ...(openid ? ["openid-client"] : []),

@@ -16,7 +16,7 @@ export function checkOperations(candidate: Candidate, report: Report): void {
 function checkRepository({ settings: { backup } }: Candidate, report: Report): void {
   if (!backup) return;
   for (const [kind, option, fix] of [
-    ["s3", "accessKey", "set it, and the secret backup-s3"],
+    ["s3", "accessKey", "set it, and the secret backup-bucket"],
     ["sftp", "hostKey", "set what `ssh-keyscan -t ed25519 HOST` shows"],
   ] as const) {
     const isNeeded = backup.repository.startsWith(`${kind}:`);

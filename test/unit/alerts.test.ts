@@ -46,6 +46,10 @@ const CASES: Record<string, string[]> = {
   CertificateExpires: noticed("certificate"),
   RabbitAlarm: ["rabbitmq_alarms_memory_used_watermark{} 0 1"],
   RabbitMessagesWait: ["rabbitmq_queue_messages_unacked{} 20 900"],
+  CephMetricsMissing: [
+    'up{job="openstack-ha-ceph",instance="active"} 1 0',
+    'up{job="openstack-ha-ceph",instance="standby"} 0',
+  ],
   CephError: ["ceph_health_status{} 1 2"],
   CephWarning: ['ceph_health_detail{name="OSD_DOWN"} 1', "ceph_health_status{} 0 1"],
   CephMonitorDown: ["ceph_mon_quorum_status{} 1 0"],
@@ -61,7 +65,11 @@ const CASES: Record<string, string[]> = {
     'up{job="openstack-ha-exporters"} 1',
     'openstack_ha_checks_due_time_seconds{job="openstack-ha-exporters"} 600+60 600',
   ],
-  MetricsMissing: ['up{job="openstack-ha-ceph"} 1 0', 'up{job="openstack-ha-exporters"} 0'],
+  MetricsMissing: [
+    'up{job="openstack-ha-haproxy"} 1 0',
+    'up{job="openstack-ha-ceph"} 0',
+    'up{job="openstack-ha-exporters"} 0',
+  ],
   DatabaseMemberDown: ["mysql_up{} 1", "mysql_global_status_wsrep_ready{} 1 0"],
   DatabaseThrottled: [
     "mysql_global_status_wsrep_flow_control_paused_ns{} 0+1000000000 0+9000000000",

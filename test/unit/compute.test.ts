@@ -16,7 +16,9 @@ test("instance HA that is switched off stops where it was deployed, and nowhere 
     const journal = new Journal({ resources, pending: [] });
     return removedServices({ cloud, journal }).map((each) => stopContent(each).params?.units);
   };
-  t.deepEqual(stops(false, "instance-ha-install-ctl1"), [["openstack-ha-instances.service"]]);
+  t.deepEqual(stops(false, "instance-ha-install-ctl1"), [
+    ["openstack-ha-instances.service", "openstack-job-bmcs.timer"],
+  ]);
   t.deepEqual(stops(true, "instance-ha-install-ctl1"), []);
   t.deepEqual(stops(false), []);
 });

@@ -175,7 +175,13 @@ test.serial(
         .filter(({ document }) => document.step.host === "cmp2")
         .map(({ document }) => document.step.service),
     );
-    t.deepEqual([...services].sort(), ["base", "ceph-client", "nova-compute", "watchdog"]);
+    t.deepEqual([...services].sort(), [
+      "base",
+      "ceph-client",
+      "housekeeping",
+      "nova-compute",
+      "watchdog",
+    ]);
     const drain = plan.named("nova-compute-start-cmp2");
     t.true(drain.dependsOn.includes("nova-compute-start-cmp1"), "guests may go there");
     t.regex(JSON.stringify(drain.inputs.stdin), /os-migrateLive/);

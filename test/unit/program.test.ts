@@ -465,6 +465,8 @@ test("a start step carries the digest of its host's configure step", (t) => {
     t.true(starts.length >= 18);
     for (const { document, resource } of starts) {
       const { service, host, configuration } = document.step;
+      // It writes its own files.
+      if (document.files && !steps.has(`${service}-configure-${host}`)) continue;
       // Ceph's daemons read what ceph-client writes.
       const files = {
         ceph: ["ceph", "ceph-client"],
@@ -566,8 +568,6 @@ const WITHOUT_EFFECT = [
   "secretVersions.openid-cookies",
   "fencing.watchdogDevice",
   "fencing.watchdogSeconds",
-  // For people's own files.
-  "tls.authority",
 ];
 function ofOptionalService(option: string): boolean {
   return optionalServices.some((name) => option.startsWith(`secretVersions.${name}`));

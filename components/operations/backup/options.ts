@@ -23,7 +23,7 @@ const backup = z
     hostKey: hostKey.describe("For SFTP: the server's public host key.").optional(),
     accessKey: oneLine
       .min(1)
-      .describe("For S3: the access key. Its secret key is the secret backup-s3.")
+      .describe("For S3: the access key. Its secret key is the secret backup-bucket.")
       .optional(),
     authority: pemFile(
       "For S3: PEM file with the server's CA. Default: the CAs that the hosts trust.",
@@ -53,7 +53,7 @@ export const options = {
   blocks: { backup: backup.optional() },
   secrets: {
     backup: { kind: "password", meaning: "the password that encrypts the backups", fixed: true },
-    "backup-s3": {
+    "backup-bucket": {
       kind: "password",
       meaning: "the secret key of backup.accessKey",
       given: "alone",

@@ -20,7 +20,7 @@ export function repositoryFiles(
     cloud: `${stack}\n`,
     password: secret("backup"),
     repository: `${repository}\n`,
-    ...(accessKey && { "access-key": `${accessKey}\n`, "secret-key": secret("backup-s3") }),
+    ...(accessKey && { "access-key": `${accessKey}\n`, "secret-key": secret("backup-bucket") }),
     ...(authority && { "authority.pem": authority }),
     ...(hostKey && { known_hosts: `backup ${hostKey}\n`, "ssh-key": secret("backup-ssh") }),
   };

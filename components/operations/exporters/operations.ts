@@ -27,7 +27,7 @@ export const operations: Operations = {
     },
     {
       name: "MetricsMissing",
-      query: 'up{CLOUD,job!="openstack-ha-exporters"} == 0',
+      query: 'up{CLOUD,job!~"openstack-ha-(ceph|exporters)"} == 0',
       minutes: 3,
       severity: "warning",
       summary: "{{ $labels.job }} on $host has no metrics",

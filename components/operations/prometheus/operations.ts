@@ -19,8 +19,8 @@ export const operations: Operations = {
     {
       name: "AlertsNotDelivered",
       query:
-        "sum by (cloud, host, integration) (rate(alertmanager_notifications_failed_total{CLOUD}[15m])) > 0",
-      minutes: 5,
+        "sum by (cloud, host, integration) (rate(alertmanager_notifications_failed_total{CLOUD}[5m])) > 0",
+      minutes: 15,
       severity: "warning",
       summary: "$host can't send alerts by {{ $labels.integration }}",
       cause: "A receiver is down, or refuses the secret.",

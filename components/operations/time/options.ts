@@ -10,7 +10,7 @@ const time = z
     servers: z
       .array(dnsName)
       .describe(
-        "NTP servers for the controllers, which serve the other hosts. Default: Debian's pool.",
+        "NTP servers for the controllers, which serve the other hosts. Without any, they use Debian's pool. Default none.",
       )
       .default([]),
   })

@@ -39,7 +39,7 @@ const updates = z
         ),
       )
       .describe(
-        "Lines that replace the hosts' package sources. `{snapshot}` stands for that option. Default: the hosts keep theirs.",
+        "Lines that replace the hosts' package sources. `{snapshot}` stands for that option. Default none.",
       )
       .default([]),
   })

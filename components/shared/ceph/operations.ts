@@ -8,6 +8,16 @@ export const operations: Operations = {
   // The manager's exporter restarts whenever it reconnects to a monitor. A missed scrape must not end an alert.
   alerts: [
     {
+      name: "CephMetricsMissing",
+      // Only the active manager has to answer.
+      query: 'max by (cloud) (up{CLOUD,job="openstack-ha-ceph"}) == 0',
+      minutes: 3,
+      severity: "critical",
+      summary: "no manager of Ceph has metrics",
+      cause: "Ceph has no active manager or no quorum, so its other alerts stay silent.",
+      remedy: "See `ceph -s` on a storage host.",
+    },
+    {
       name: "CephError",
       query: "max by (cloud) (last_over_time(ceph_health_status{CLOUD}[2m])) == 2",
       minutes: 1,
