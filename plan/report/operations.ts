@@ -42,7 +42,7 @@ export function packageUpdates(
     ...common,
     what: reboot ? "the host" : restarts.join(", "),
     how: reboot ? "reboots" : restarts.length === 1 ? "restarts" : "restart",
-    notice: `${moves ? "its servers (VMs) migrate first, if there is another compute host. " : ""}The next host waits until the cloud is healthy`,
+    notice: `${moves ? "servers (VMs) on it migrate first, if there is another compute host. " : ""}The next host waits until the cloud is healthy`,
     apiCallsMayFail: impacts.some(({ apiCallsMayFail }) => apiCallsMayFail),
     serversPause: impacts.some(({ serversPause }) => serversPause),
   };

@@ -8,7 +8,7 @@ import { temporaryFolder } from "../unit/support/runner";
 import { CONTROLLERS, oldServer, OUTSIDE, site, tenant } from "./support/cloud";
 
 /** Daemons add and remove these rows all the time. */
-const PASSING = ["ovn_hash_ring", "workers"];
+const PASSING = ["ovn_hash_ring", "provisioningblocks", "workers"];
 
 /** The primary key of each row in the services' databases. */
 async function rows(): Promise<string[]> {

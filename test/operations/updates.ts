@@ -54,7 +54,10 @@ test.serial("updates: the report names packages, CVEs and restarts", async (t) =
   });
   t.is(await site.cloud("update", "--to", "2026-12-02"), 0);
   const report = await printed("preview --report");
-  t.regex(report, /are updated \| ctl1, ctl2, ctl3, one at a time \| closes CVE-2099-0001 \|/);
+  t.regex(
+    report,
+    /are updated \| `ctl1`, `ctl2`, `ctl3`, one at a time \| closes CVE-2099-0001 \|/,
+  );
   t.regex(report, /pacemaker, haproxy, mariadb, rabbitmq.* restart \|/);
   t.regex(report, /^\+corosync \S+ -> \S+\+lab1$/m);
 });

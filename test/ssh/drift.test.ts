@@ -120,8 +120,8 @@ test.serial(
     const original = fs.readFileSync(at("ctl2", HAPROXY), "utf8");
     fs.writeFileSync(at("ctl2", HAPROXY), original.replace("retries 3", "retries 7"));
     fs.chmodSync(at("ctl1", "/etc/corosync/authkey"), 0o644);
-    fs.rmSync(at("ctl3", "/etc/keystone/fernet-keys/0"));
-    fs.writeFileSync(at("ctl3", "/etc/keystone/fernet-keys/77"), "a key of somebody's own");
+    fs.rmSync(at("ctl3", "/etc/openstack-ha/token-keys/0"));
+    fs.writeFileSync(at("ctl3", "/etc/openstack-ha/token-keys/77"), "a key of somebody's own");
     fs.appendFileSync(at("ctl3", "/usr/local/lib/openstack-ha/lib.sh"), "echo mine\n");
     const store = at("ctl1", "/etc/openstack-ha/secrets.json");
     const secrets = fs.readFileSync(store, "utf8");

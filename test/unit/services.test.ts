@@ -22,6 +22,19 @@ const parsed: readonly Cloud[] = [
   ...["existing-ceph", "two-ports", "two-servers"].map((name) =>
     parsedCloud(readStackFile(`examples/${name}.yaml`), "site"),
   ),
+  parsedCloud(
+    {
+      ...readStackFile("Pulumi.controllers.yaml"),
+      hosts: [11, 12, 13].map((id) => ({
+        name: `ctl${id}`,
+        id,
+        roles: ["controller"],
+        rebuild: 2,
+      })),
+      backup: { repository: "/mnt/backup", restore: { id: "a".repeat(64), rebuild: 2 } },
+    },
+    "restored",
+  ),
 ];
 
 test("each service has a check, which changes nothing and never waits", (t) => {
