@@ -182,6 +182,16 @@ groups:
           summary: services don't finish their messages
           description: A daemon hangs, or has too much work. `rabbitmqctl list_queues name messages_unacknowledged` names its queue.
           runbook_url: https://cloud.north.example:9090/user/#RabbitMessagesWait
+      - alert: CephMetricsMissing
+        expr: max by (cloud) (up{cloud="north-5",job="openstack-ha-ceph"}) == 0
+        for: 6m
+        labels:
+          cloud: north-5
+          severity: critical
+        annotations:
+          summary: no manager of Ceph has metrics
+          description: Ceph has no active manager or no quorum, so its other alerts stay silent. See `ceph -s` on a storage host.
+          runbook_url: https://cloud.north.example:9090/user/#CephMetricsMissing
       - alert: CephError
         expr: max by (cloud) (last_over_time(ceph_health_status{cloud="north-5"}[2m])) == 2
         for: 2m
@@ -303,7 +313,7 @@ groups:
           description: The job that runs the checks fails or hangs, so other alerts stay silent. See `./cloud logs HOST exporters`.
           runbook_url: https://cloud.north.example:9090/user/#ChecksStopped
       - alert: MetricsMissing
-        expr: up{cloud="north-5",job!="openstack-ha-exporters"} == 0
+        expr: up{cloud="north-5",job!~"openstack-ha-(ceph|exporters)"} == 0
         for: 6m
         labels:
           cloud: north-5
@@ -353,8 +363,8 @@ groups:
           description: It always fires, and goes only to receivers of the type `heartbeat`. If it stops, all controllers are down or cut off.
           runbook_url: https://cloud.north.example:9090/user/#Heartbeat
       - alert: AlertsNotDelivered
-        expr: sum by (cloud, host, integration) (rate(alertmanager_notifications_failed_total{cloud="north-5"}[15m])) > 0
-        for: 10m
+        expr: sum by (cloud, host, integration) (rate(alertmanager_notifications_failed_total{cloud="north-5"}[5m])) > 0
+        for: 30m
         labels:
           cloud: north-5
           severity: warning
