@@ -129,10 +129,9 @@ test.serial(
           units.includes(unit),
         ),
       );
-      // MariaDB has no unit.
       t.deepEqual(
         restarted.map(({ name }) => name),
-        restarts.filter((name) => name !== "mariadb"),
+        [...restarts],
         host.name,
       );
       if (restarts.includes("mariadb"))
