@@ -21,14 +21,14 @@ jobs:
         # One report for each.
         stack: [dev, controllers, segregated]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           persist-credentials: false
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: "20"
-      - uses: pulumi/actions@v6
+      - uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
         with:
           pulumi-version: "3.250.0"
       - name: Packages of the change, and of its base
@@ -48,7 +48,7 @@ jobs:
           trap 'cat "report/$STACK.md" >>"$GITHUB_STEP_SUMMARY"' EXIT
           ./cloud preview --report \
             --base "$RUNNER_TEMP/base" --limit "$((60000 / JOBS))" --output "report/$STACK.md"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: always()
         with:
           name: preview-${{ matrix.stack }}
