@@ -188,4 +188,7 @@ config:
     quotas: {instances: 100, cores: 400, ramMiB: 819200, volumes: 200, gigabytes: 4000, floatingips: 50}
   # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
   openstack-ha:monitoring: {enabled: true}
+
+  # TLS between the hosts, and least privilege (docs/security.md).
+  openstack-ha:security: {tls: required}
   openstack-ha:time: {enabled: true}

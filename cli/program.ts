@@ -146,7 +146,7 @@ command(
   config,
 ).option("--secret", "encrypt it");
 command("unset <option>", "remove an option, so that its default applies", config);
-const certificate = group("certificate", "certificates for the public address");
+const certificate = group("certificate", "certificates for the public address and the hosts");
 for (const [usage, summary] of [
   ["request", "print a request for a certificate authority (PKCS #10)"],
   ["self-sign <file>", "write a self-signed certificate, for a lab"],
@@ -156,6 +156,14 @@ for (const [usage, summary] of [
     "its name; may be repeated (default: tls.name, or the public VIP)",
     (name: string, names: readonly string[] | undefined) => [...(names ?? []), name],
   );
+command("renew", "renew those that end soon, for review and the next up", certificate).option(
+  "--force",
+  "also those that are not due",
+);
+command("authority", "print the CA of the internal APIs", certificate).option(
+  "--request",
+  "as a request, for your own CA to sign",
+);
 command("bake", "build the images of a lab's hosts; up does it too");
 
 program.commandsGroup("Use:");
@@ -227,6 +235,13 @@ command("restore [backup]", "reinstall all controllers from a backup, by default
     ).conflicts("state"),
   )
   .option(...FROM)
+  .option(...YES);
+command(
+  "rotate",
+  "move the cloud to a new seed, or go on with that",
+  group("secret", "replace passwords and keys"),
+)
+  .requiredOption("--all", "all that come from the seed; for a single one, raise secretVersions")
   .option(...YES);
 const host = group("host", "drain, activate, reboot or replace a host");
 command(

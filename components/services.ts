@@ -2,6 +2,7 @@ import { type Cloud, hostsWith } from "./config";
 import { optionalServices } from "./config/catalogue";
 import { haproxy } from "./ha/haproxy/haproxy";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
+import { tlsProxy } from "./ha/tls-proxy/tls-proxy";
 import { base } from "./hosts/base/base";
 import { watchdog } from "./hosts/watchdog/watchdog";
 import { barbican } from "./openstack/barbican/barbican";
@@ -32,6 +33,7 @@ import { exporters } from "./operations/exporters/exporters";
 import { housekeeping } from "./operations/housekeeping/housekeeping";
 import { logs } from "./operations/logs/logs";
 import { mariadbExporter } from "./operations/mariadb-exporter/mariadb-exporter";
+import { metricsProxy } from "./operations/metrics-proxy/metrics-proxy";
 import { prometheus } from "./operations/prometheus/prometheus";
 import { restore } from "./operations/restore/restore";
 import { time } from "./operations/time/time";
@@ -54,6 +56,7 @@ const ALL = {
   base,
   watchdog,
   pacemaker,
+  "tls-proxy": tlsProxy,
   haproxy,
   mariadb,
   rabbitmq,
@@ -92,6 +95,7 @@ const ALL = {
   updates,
   backup,
   restore,
+  "metrics-proxy": metricsProxy,
   exporters,
   "mariadb-exporter": mariadbExporter,
   prometheus,

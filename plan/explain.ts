@@ -1,4 +1,5 @@
 import type { Service } from "../components/core/service";
+import { openPorts } from "../components/security/ports";
 import { hostsRunning, SERVICES, servicesIn, servicesOf } from "../components/services";
 import type { Cloud, HostConfig } from "../components/config";
 import { chooseAmong, didYouMean } from "../components/config/errors";
@@ -90,7 +91,10 @@ function runningBefore(plan: Plan, service: string): Set<string> {
 
 /** Of HAProxy, those of all that it offers. */
 function ports(cloud: Cloud, entry: Service): string[] {
-  const own = entry.ports.map(({ port, protocol, purpose }) => `${port}/${protocol} ${purpose}`);
+  const own = [
+    ...openPorts(cloud, entry.ports),
+    ...entry.ports.filter(({ listens }) => listens === false),
+  ].map(({ port, protocol, purpose }) => `${port}/${protocol} ${purpose}`);
   const offering = entry.name === "haproxy" ? servicesIn(cloud) : [entry];
   const frontends = offering.flatMap((each) => each.frontends ?? []);
   const offered = frontends.flatMap(({ name, port, vips }) =>

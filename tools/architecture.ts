@@ -1,9 +1,58 @@
 import type { Frontend, Service } from "../components/core/service";
+import { grouped } from "../components/core/text";
+import { proxyPort } from "../components/security/ports";
 
 /**
  * The tables of docs/architecture.md, from the catalogue. Pure; test/unit/docs.test.ts puts
  * them there and fails when they are stale.
  */
+
+/** For SECURITY.md: the ports that encrypt, and those that don't. */
+export function protectionTables(
+  services: readonly Service[],
+): Record<"clear" | "encrypted", string> {
+  const all = services.flatMap(({ name, operations, ports }) =>
+    ports
+      .filter(({ listens, port }) => listens !== false && port !== operations?.metricsPort)
+      .map((port) => ({ ...port, name })),
+  );
+  const rows = (isClear: boolean): string[][] =>
+    grouped(
+      all.filter(({ protection }) => (protection.by === "firewall") === isClear),
+      ({ from, protection }) => JSON.stringify([from, protection]),
+    ).map((same) => {
+      const { from = ["controller"], peers, protection } = same[0]!;
+      const numbers = (each: typeof same): string =>
+        [
+          ...new Set(
+            each.map(({ last, port }) =>
+              protection.by === "proxy" ? proxyPort(port) : last ? `${port}-${last}` : port,
+            ),
+          ),
+        ].join(", ");
+      return [
+        grouped(same, ({ name }) => name)
+          .map((each) => `${each[0]!.name} ${numbers(each)}`)
+          .join("<br>"),
+        same[0]!.public
+          ? "everybody"
+          : peers === "tunnel"
+            ? "tunnel endpoints"
+            : from === "all"
+              ? `the hosts' networks${peers ? ", operators" : ""}`
+              : from.join(", "),
+        protection.by === "proxy"
+          ? `TLS by the host's proxy, ${protection.login ?? "a controller's certificate"}`
+          : protection.by === "daemon"
+            ? protection.how
+            : protection.why,
+      ];
+    });
+  return {
+    clear: table(["Ports", "Open to", "Why"], rows(true)),
+    encrypted: table(["Ports", "Open to", "Encryption, and what a client needs"], rows(false)),
+  };
+}
 
 /** Where each service runs, and what it listens on. */
 export function servicesTable(services: readonly Service[]): string {
@@ -49,10 +98,10 @@ function rolesOf(entry: Service): string {
 /** HAProxy's are the ports of what it stands before. */
 function ports({ name, ports, frontends }: Service): string[] {
   if (name === "haproxy") return ["on the VIPs, the ports that are behind them"];
-  return ports.map(({ port, protocol, purpose }) => {
+  return ports.map(({ clearPort, port, protocol, purpose }) => {
     const frontend = frontends?.find((each) => each.port === port);
     const vips = frontend ? ` (${names(frontend.vips)})` : "";
-    return `${port}/${protocol} ${purpose}${vips}${byTls(frontend)}`;
+    return `${port}/${protocol} ${purpose}${vips}${byTls(frontend)}${clearPort ? ` (without TLS ${clearPort})` : ""}`;
   });
 }
 

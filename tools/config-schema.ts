@@ -13,7 +13,7 @@ const secure: JsonSchema = {
 
 export function stackFileSchema(project: string): string {
   const { properties = {}, required = [] } = acceptedSchema();
-  const { seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
+  const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
   const names = { project, stack: "STACK" };
   const privateKey = (name: string, option?: JsonSchema): JsonSchema => ({
     ...secure,
@@ -25,6 +25,7 @@ export function stackFileSchema(project: string): string {
       ...secure,
       description: `${seed?.description ?? ""} At least ${minimumSeedLength} characters. Set it with: ${setSeed(names)}`,
     },
+    nextSeed: { ...secure, description: nextSeed?.description ?? "" },
     sshPrivateKey: privateKey("sshPrivateKey", sshPrivateKey),
     tlsPrivateKey: privateKey("tlsPrivateKey", tlsPrivateKey),
     secrets: {

@@ -8,7 +8,7 @@ import { askAny, knownHosts } from "../../components/guards/host-life";
 import { backUpState } from "../../components/guards/state-backup";
 import { BACKUP_SECONDS } from "../../components/operations/backup/backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
-import { plainSecret, sshKeyPair } from "../../components/secrets";
+import { plainPublicKey, plainSecret } from "../../components/secrets";
 import { Problem } from "../program";
 import { stackCloud } from "../project/stack";
 import { ensureSeed, ensureStack, stackSecrets } from "../project/state";
@@ -30,9 +30,12 @@ export async function run(
   announce(cloud);
   if (password || publicKey) {
     ensureSeed(stack, knownHosts(ensureStack(stack).resources));
-    const [secrets, name] = [stackSecrets(stack), "backup-ssh"];
-    const key = { seed: secrets.seed!, stack, name, version: cloud.secretVersions[name] ?? 1 };
-    console.log(password ? plainSecret(cloud, secrets, "backup") : sshKeyPair(key).publicKey);
+    const secrets = stackSecrets(stack);
+    console.log(
+      password
+        ? plainSecret(cloud, secrets, "backup")
+        : plainPublicKey(cloud, secrets, "backup-ssh"),
+    );
     return;
   }
   needBackups(cloud);

@@ -1,22 +1,38 @@
 import { spawnSync } from "node:child_process";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { cloudBeforeTls } from "../project/stack";
-import { certificateKey } from "../../components/guards/certificate";
+import type { Cloud, StackSecrets } from "../../components/config";
+import { authority } from "../../components/secrets/derive";
+import { certificatesEnd } from "../../components/secrets/versions";
+import { offersTls } from "../../components/security/stages";
+import { orderCertificate } from "../operations/acme";
+import { isDue, renewedUntil } from "../operations/renewal";
+import { forThisStack } from "../program";
+import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
+import { certificateKey, plainAuthorities } from "../../components/guards/certificate";
 import { openStack } from "../project/engine";
 import { ROOT } from "../../components/core/paths";
+import { writeOption } from "../project/stack-edit";
+import { writeProjectFile } from "../project/stack-write";
 import { stackSecrets, ensureSeed } from "../project/state";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
 const DAYS = "825";
 
+interface Options {
+  readonly force?: boolean;
+  readonly name?: readonly string[];
+  readonly request?: boolean;
+}
+
 /** For the stack's own key, which is derived from its seed or is the secret tlsPrivateKey. */
 export async function run(
   stack: string,
-  { name: names }: { readonly name?: readonly string[] },
-  verb: "request" | "self-sign",
+  { force = false, name: names, request }: Options,
+  verb: "authority" | "renew" | "request" | "self-sign",
   file = "",
 ): Promise<void> {
   if (path.relative(ROOT, path.resolve(ROOT, file)).startsWith("..")) {
@@ -26,7 +42,15 @@ export async function run(
   }
   const { known } = await openStack(stack);
   ensureSeed(stack, known);
+  if (verb === "renew") return renew(stackCloud(stack), force);
   const { cloud, name } = cloudBeforeTls(stack);
+  if (verb === "authority") {
+    const secrets = stackSecrets(stack);
+    process.stdout.write(
+      request ? authorityRequest(cloud, secrets) : plainAuthorities(cloud, secrets, "controllers"),
+    );
+    return;
+  }
   const key = certificateKey(cloud, stackSecrets(stack))!;
   const alternatives = (names ?? [name]).map((each) => `${isIPv4(each) ? "IP" : "DNS"}:${each}`);
   const subject = [
@@ -45,6 +69,62 @@ export async function run(
   console.log(`wrote ${file}. To use it:`);
   for (const option of ["certificate", "authority"])
     console.log(`  ./cloud config set tls.${option} ${file} -s ${stack}`);
+}
+
+function authorityRequest(cloud: Cloud, secrets: StackSecrets): string {
+  const { key, name } = authority(cloud, secrets, "tls-authority-controller");
+  const extensions = [
+    "basicConstraints=critical,CA:true,pathlen:0",
+    "keyUsage=critical,keyCertSign",
+  ];
+  return openssl(
+    ["req", "-new", "-subj", `/CN=${name}`, ...extensions.flatMap((each) => ["-addext", each])],
+    key,
+  );
+}
+
+/** Changes the stack's files, and no host. */
+async function renew(cloud: Cloud, force: boolean): Promise<void> {
+  const { security, stack, tls } = cloud;
+  const done: string[] = [];
+  if (
+    offersTls(cloud) &&
+    (force || isDue(certificatesEnd(cloud))) &&
+    security.certificatesUntil !== renewedUntil()
+  ) {
+    writeOption(stack, ["security", "certificatesUntil"], renewedUntil());
+    done.push(`The hosts' certificates last until ${renewedUntil()}.`);
+  }
+  if (tls?.acme) {
+    const [present, secrets] = [new X509Certificate(tls.certificate), stackSecrets(stack)];
+    const key = certificateKey(cloud, secrets)!;
+    const isStandIn =
+      present.issuer === present.subject || !present.checkPrivateKey(createPrivateKey(key));
+    if (force || isStandIn || isDue(new Date(present.validTo))) {
+      const request = openssl(
+        ["req", "-new", "-subj", `/CN=${tls.name}`, "-addext", `subjectAltName=DNS:${tls.name}`],
+        key,
+      );
+      const files = stackSource(stack).raw.tls as { authority?: string; certificate: string };
+      writeProjectFile(files.certificate, await orderCertificate(cloud, secrets, request));
+      done.push(`Wrote ${files.certificate}.`);
+      if (files.authority === files.certificate)
+        done.push(
+          "Set tls.authority to your CA's certificate. For a public CA: ./cloud config unset tls.authority",
+        );
+    }
+  } else if (tls && isDue(new Date(new X509Certificate(tls.certificate).validTo))) {
+    console.error(
+      forThisStack(
+        "warning: tls.certificate is due. Fix: ./cloud certificate request, or set tls.acme",
+      ),
+    );
+  }
+  console.log(
+    done.length > 0
+      ? forThisStack([...done, "Commit the change. To apply it: ./cloud up"].join("\n"))
+      : "Nothing was renewed.",
+  );
 }
 
 /** The key is in a temporary file, because openssl can't read it from Node's pipe. */

@@ -2,17 +2,23 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { stringify } from "yaml";
 import { sortedJson } from "../../components/core/document";
+import { plainAuthorities } from "../../components/guards/certificate";
 import { grafanaDashboard } from "../../components/operations/prometheus/overview";
 import {
   overviewUrl,
   ruleGroups,
   scrapeConfigs,
+  scraperTls,
 } from "../../components/operations/prometheus/rules";
 import { plainSecret } from "../../components/secrets";
+import { usesTls } from "../../components/security/stages";
 import { servicesIn } from "../../components/services";
 import { stackCloud } from "../project/stack";
 import { stackSecrets } from "../project/state";
 import { announce } from "../terminal";
+
+const AUTHORITY = "authority.pem";
+const SCRAPER = "scraper.pem";
 
 export function run(stack: string, { export: folder }: { readonly export?: string }): void {
   const cloud = stackCloud(stack);
@@ -31,13 +37,17 @@ password  ${plainSecret(cloud, stackSecrets(stack), "monitoring")}`);
   }
   const services = servicesIn(cloud);
   const files = {
-    "scrape.yml": stringify(scrapeConfigs(cloud, services)),
+    "scrape.yml": stringify(scrapeConfigs(cloud, services, scraperTls(cloud, SCRAPER, AUTHORITY))),
+    ...(usesTls(cloud) && {
+      [AUTHORITY]: plainAuthorities(cloud, stackSecrets(stack), "hosts"),
+      [SCRAPER]: plainSecret(cloud, stackSecrets(stack), "tls-scraper"),
+    }),
     "alerts.yml": stringify(ruleGroups(cloud, services)),
     "grafana.json": sortedJson(grafanaDashboard(cloud, services)),
   };
   fs.mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
-    fs.writeFileSync(path.join(folder, name), text);
+    fs.writeFileSync(path.join(folder, name), text, { mode: name === SCRAPER ? 0o600 : 0o644 });
     console.log(`wrote ${path.join(folder, name)}`);
   }
 }

@@ -4,6 +4,7 @@ import { plural } from "../../components/core/text";
 import { skipping } from "../../components/guards/skip";
 import { backUpState } from "../../components/guards/state-backup";
 import { hasCompute } from "../../components/services";
+import { secureNewCloud } from "../operations/renewal";
 import { COULD_NOT_RUN } from "../program";
 import { changeLines, Progress } from "../progress";
 import { forgetPending, openStack, operate } from "../project/engine";
@@ -29,6 +30,8 @@ export async function run(
   checkCertificate(cloud);
   announce(cloud);
   ensureSeed(name, known);
+  // Existing servers may still have the cloud of a state that was forgotten.
+  if (known.length === 0 && cloud.backend !== "inventory") secureNewCloud(name);
   for (const { resource } of pending.filter(
     (each) => each.type === "creating" && !isOfCloud(each.resource),
   ))

@@ -12,9 +12,8 @@ import { snapshot as snapshotOption } from "../../components/operations/updates/
 import { survey } from "../operations/survey";
 import { forThisStack } from "../program";
 import { stackSource } from "../project/stack";
-import { planEdit } from "../project/stack-edit";
-import { namesOf, programArguments } from "../project/stack-file";
-import { writeProjectFile } from "../project/stack-write";
+import { writeOption } from "../project/stack-edit";
+import { namesOf } from "../project/stack-file";
 import { announce } from "../terminal";
 
 /** Changes the stack, and no host. */
@@ -39,12 +38,7 @@ export async function run(stack: string, { to }: { readonly to?: string }): Prom
   fs.writeFileSync(path.join(ROOT, file), recordYaml(record));
   for (const [option, value] of Object.entries({ snapshot, record: file })) {
     if (valueAt(source.raw, ["updates", option]) === value) continue;
-    if (programArguments.has(stack)) {
-      console.log(`Set updates.${option} to "${value}" in your program.`);
-    } else {
-      const edit = planEdit(stack, ["updates", option], value);
-      writeProjectFile(edit.file, edit.after);
-    }
+    writeOption(stack, ["updates", option], value);
   }
   for (const group of record.groups) {
     const names = Object.keys(group.packages);

@@ -4,6 +4,7 @@ import { parseDocument, stringify, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Cloud } from "../../components/config";
 import { NAMESPACE, PACKAGE } from "../../components/core/paths";
 import { roles } from "../../components/config/schema";
+import { renewedUntil } from "./renewal";
 
 /** The files of a site's new project. */
 
@@ -42,7 +43,8 @@ export function projectFiles(site: Site, found?: string): Record<string, string>
 
 function stackFile({ backend, keystoneOnly, oneHost }: Site, found?: string): string {
   const whole = found ?? read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
-  const text = oneHost ? firstHostAlone(whole) : whole;
+  const secured = `${whole.replace(/^.*:security:.*\n/m, "")}  ${NAMESPACE}:security: {tls: required, certificatesUntil: ${renewedUntil()}}\n`;
+  const text = oneHost ? firstHostAlone(secured) : secured;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #
 # All options are in node_modules/${NAMESPACE}/docs/options.md. To check this file: ./cloud config check

@@ -5,8 +5,8 @@ import { isMap, type Options, type Path, valueAt, withValue } from "../../compon
 import { parseYaml } from "../../components/config/yaml";
 import { ROOT } from "../../components/core/paths";
 import { editableStack, stackSource } from "./stack";
-import { projectText } from "./stack-file";
-import { keyFor } from "./stack-write";
+import { programArguments, projectText } from "./stack-file";
+import { keyFor, writeProjectFile } from "./stack-write";
 import { withContent } from "./yaml-edit";
 
 /** Changes of a stack's options, in the file that has them. */
@@ -80,4 +80,14 @@ function changed(given: Options, option: Path, value: unknown): Options {
   while (written.length > 1 && isOnly(valueAt(options, written.slice(0, -1))))
     written = written.slice(0, -1);
   return withValue(options, written, undefined);
+}
+
+/** Sets an option, or says how if the program has it as an argument. */
+export function writeOption(stack: string, option: readonly string[], value: string): void {
+  if (programArguments.has(stack)) {
+    console.log(`Set ${option.join(".")} to "${value}" in your program.`);
+  } else {
+    const { after, file } = planEdit(stack, option, value);
+    writeProjectFile(file, after);
+  }
 }

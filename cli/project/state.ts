@@ -12,6 +12,7 @@ import {
 import type { Outputs } from "../../components/core/outputs";
 import { lostSeed } from "../../components/guards/messages";
 import { respell } from "../../components/config/spelling";
+import { secureNewCloud } from "../operations/renewal";
 import { openStackFile } from "./stack-file";
 import { keepingLayout } from "./stack-write";
 import { certificateKey, checkPair } from "../../components/guards/certificate";
@@ -73,14 +74,15 @@ export function ensureStack(stack: string): State {
 export function ensureSeed(stack: string, known: readonly unknown[]): void {
   if (stackSecrets(stack).seed !== undefined) return;
   if (known.length > 0) throw new Error(lostSeed(stack));
+  secureNewCloud(stack);
   keepingLayout(stack, () => {
     createSeed(stack);
   });
 }
 
-export function createSeed(stack: string, place?: Place): void {
+export function createSeed(stack: string, place?: Place, option = "seed"): void {
   const seed = randomBytes(48).toString("base64");
-  pulumi(["config", "set", "--stack", stack, "--secret", `${NAMESPACE}:seed`], seed, place);
+  pulumi(["config", "set", "--stack", stack, "--secret", `${NAMESPACE}:${option}`], seed, place);
 }
 
 /** The program compares certificate and key only in an update. A command has the stack's own secrets, so it can say so earlier. */

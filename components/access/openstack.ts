@@ -1,5 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import { stretched } from "../core/time";
+import { fetchTrusting } from "./https";
 
 /** A small client of the cloud's API, for the tools and benches: a token, the catalogue, and JSON over HTTP. */
 
@@ -10,6 +11,8 @@ interface Login {
   readonly project: string;
   /** Which endpoints of the catalogue to use. Default public. */
   readonly vip?: "internal" | "public";
+  /** Certificates of the CAs to trust, instead of Node's. */
+  readonly authority?: string | undefined;
 }
 
 interface Token {
@@ -79,9 +82,12 @@ export function tokenRequest({ user, password, project }: Omit<Login, "authUrl">
 }
 
 /** @throws Error that says why there is no answer. That of `fetch` has only "fetch failed". */
-async function answer(url: string, options: RequestInit): Promise<Response> {
+async function answer({ authority }: Login, url: string, options: RequestInit): Promise<Response> {
   try {
-    return await fetch(url, { ...options, signal: AbortSignal.timeout(stretched(TIMEOUT_MS)) });
+    const limited = { ...options, signal: AbortSignal.timeout(stretched(TIMEOUT_MS)) };
+    return await (authority && url.startsWith("https:")
+      ? fetchTrusting(authority, url, limited)
+      : fetch(url, limited));
   } catch (error) {
     const { code, message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
     const what = `${new URL(url).origin} doesn't answer: ${message || code!}`;
@@ -107,7 +113,7 @@ export class OpenStack {
 
   /** @throws ApiError if Keystone issues no token. */
   static async login(login: Login): Promise<OpenStack> {
-    const response = await answer(`${login.authUrl}/auth/tokens`, {
+    const response = await answer(login, `${login.authUrl}/auth/tokens`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: tokenRequest(login),
@@ -164,7 +170,7 @@ export class OpenStack {
   }
 
   private send(method: string, type: string, path: string, body?: Json): Promise<Response> {
-    return answer(`${this.endpoint(type)}${path}`, {
+    return answer(this.login, `${this.endpoint(type)}${path}`, {
       method,
       headers: {
         "Content-Type": "application/json",

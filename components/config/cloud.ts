@@ -31,6 +31,8 @@ export interface Bmc {
   readonly cipher: number;
   /** Its password is the secret `bmc-HOST`, not the one that all have. */
   readonly ownPassword: boolean;
+  /** Certificates in PEM that Redfish is verified with. */
+  readonly authority?: string;
 }
 
 /** How a host's SSH server is reached. */
@@ -107,6 +109,7 @@ export interface TlsOptions {
   readonly authority?: string;
   /** What clients call the public VIP: a name, or its address. */
   readonly name: string;
+  readonly acme?: DeepReadonly<NonNullable<Settings["tls"]>["acme"]>;
 }
 
 /** Options that are as they were given, or have the schema's default. */
@@ -158,6 +161,7 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
 export interface SecretInputs {
   /** Undefined where none is set: allowed in a preview only. */
   readonly seed: pulumi.Output<string> | undefined;
+  readonly nextSeed?: pulumi.Output<string> | undefined;
   /** Passwords and keys set by hand, by name. */
   readonly overrides: Readonly<Record<string, pulumi.Output<string>>>;
 }
@@ -179,6 +183,7 @@ export interface Names {
 /** A stack's secret options, in clear text. */
 export interface StackSecrets {
   readonly seed?: string;
+  readonly nextSeed?: string;
   readonly sshPrivateKey?: string;
   readonly tlsPrivateKey?: string;
   readonly secrets?: Readonly<Record<string, string>>;

@@ -71,7 +71,7 @@ export function loadStackSecrets(): StackSecrets {
  */
 export function loadSecretInputs(): SecretInputs {
   const names = currentNames();
-  const { seed, secrets, sshPrivateKey, tlsPrivateKey } = loadStackSecrets();
+  const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey } = loadStackSecrets();
   if (seed === undefined && !pulumi.runtime.isDryRun()) {
     throw new ConfigError(names, [
       {
@@ -83,6 +83,7 @@ export function loadSecretInputs(): SecretInputs {
   }
   return {
     seed: seed === undefined ? undefined : pulumi.secret(seed),
+    nextSeed: nextSeed === undefined ? undefined : pulumi.secret(nextSeed),
     overrides: Object.fromEntries(
       Object.entries({
         ...secrets,

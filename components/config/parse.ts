@@ -157,6 +157,10 @@ function complete(
   );
   const bases = byNetwork((name) => parseCidr(networks[name].cidr)!.base);
   const { lab, inventory, tls } = settings;
+  const withBmcs = {
+    ...settings,
+    inventory: { ...inventory, bmc: withAuthority(inventory.bmc, texts) },
+  };
   return {
     ...withoutSecrets(settings),
     project: names.project,
@@ -167,13 +171,14 @@ function complete(
     physicalNetworks,
     networks,
     ...(tls ? { tls: tlsOptions(tls, settings.vips.public, texts) } : {}),
+    security: withAuthority(settings.security, texts),
     ...(settings.ldap && { ldap: withAuthority(settings.ldap, texts) }),
     ...(settings.openid && { openid: withAuthority(settings.openid, texts) }),
     ...(settings.backup && { backup: withAuthority(settings.backup, texts) }),
     ...(settings.logs && { logs: withAuthority(settings.logs, texts) }),
     ...(settings.updates.record && { update: parseRecord(texts[settings.updates.record]!) }),
     hosts: settings.hosts
-      .map((host) => hostConfig(host, bases, settings, shape))
+      .map((host) => hostConfig(host, bases, withBmcs, shape))
       .sort((a, b) => a.id - b.id),
     lab: {
       ...lab,
@@ -213,7 +218,7 @@ function withoutSecrets(settings: Settings): PlainSettings {
 }
 
 function tlsOptions(
-  { certificate, authority, name }: NonNullable<Settings["tls"]>,
+  { acme, certificate, authority, name }: NonNullable<Settings["tls"]>,
   address: string,
   texts: Readonly<Record<string, string>>,
 ): TlsOptions {
@@ -221,6 +226,7 @@ function tlsOptions(
     certificate: texts[certificate]!,
     ...(authority === undefined ? {} : { authority: texts[authority]! }),
     name: name ?? address,
+    ...(acme && { acme }),
   };
 }
 
@@ -324,6 +330,8 @@ function bmcOf(
     user: bmc.user ?? inventory.bmc.user,
     cipher: bmc.cipher ?? inventory.bmc.cipher,
     ownPassword: bmc.ownPassword,
+    ...(protocol === "redfish" &&
+      inventory.bmc.authority && { authority: inventory.bmc.authority }),
   };
 }
 

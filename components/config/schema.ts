@@ -19,6 +19,7 @@ import {
   plainName,
 } from "./primitives";
 import { withPrefix } from "./network";
+import { acme, security } from "./security";
 import { valueAt } from "./tree";
 
 /**
@@ -42,7 +43,13 @@ export const networkNames = [
 ] as const;
 
 /** Options that are encrypted in the stack's file. */
-export const secretOptions = ["seed", "secrets", "sshPrivateKey", "tlsPrivateKey"] as const;
+export const secretOptions = [
+  "seed",
+  "nextSeed",
+  "secrets",
+  "sshPrivateKey",
+  "tlsPrivateKey",
+] as const;
 
 export function isSecretOption(name: string): boolean {
   return (secretOptions as readonly string[]).includes(name);
@@ -326,6 +333,9 @@ const inventory = z
         protocol: bmcProtocol("Default ipmi.").default("ipmi"),
         port: port("Default 623 (UDP) for IPMI, 443 (TCP) for Redfish.").optional(),
         cipher: cipher("Default 17. For older BMCs that refuse it, set 3.").default(17),
+        authority: pemFile(
+          "For Redfish: PEM file with the CA of the BMCs, or with their self-signed certificates. Default: they are not verified.",
+        ).optional(),
       })
       .describe("Settings of all BMCs.")
       .prefault({}),
@@ -595,6 +605,7 @@ export const configSchema = z.strictObject({
           examples: ["cloud.example.org"],
         })
         .optional(),
+      acme: acme.optional(),
     })
     .meta({
       description: "TLS for the public APIs, terminated by HAProxy. Default: plain HTTP.",
@@ -613,6 +624,7 @@ export const configSchema = z.strictObject({
   workers: workers.prefault({}),
   timeouts: timeouts.prefault({}),
   firewall: firewall.prefault({}),
+  security: security.prefault({}),
   services: z
     .array(z.enum(optionalServices))
     .describe(
@@ -634,6 +646,11 @@ export const configSchema = z.strictObject({
     .string()
     .min(minimumSeedLength)
     .describe("The secret that all passwords and keys are derived from.")
+    .optional(),
+  nextSeed: z
+    .string()
+    .min(minimumSeedLength)
+    .describe("The seed that `./cloud secret rotate --all` moves the cloud to.")
     .optional(),
   sshPrivateKey: privateKey(
     "The key that hosts are reached with. Default: one derived from the seed.",

@@ -35,7 +35,14 @@ const OF_HOSTS: Readonly<Record<string, SecretEntry>> = {
     meaning: "a host's public key, for other hosts to know it by",
     per: "host",
   },
+  "tls-authority": { kind: "certificate", meaning: "one of the stack's CAs", per: "name" },
+  "tls-controller": { kind: "certificate", meaning: "a controller's certificate", per: "host" },
+  "tls-host": { kind: "certificate", meaning: "a host's certificate", per: "host" },
+  "tls-scraper": { kind: "certificate", meaning: "Prometheus's certificate" },
 };
+
+/** While a cloud moves to a new seed, a name with this prefix is the secret from the seed that is not in use. */
+export const OTHER = "other-";
 
 export const secretCatalogue: Readonly<Record<string, SecretEntry>> = Object.fromEntries(
   [OF_HOSTS, ...Object.values<ServiceOptions>(SERVICE_OPTIONS).map(({ secrets = {} }) => secrets)]
@@ -52,6 +59,7 @@ export function findSecret(
   name: string,
   hosts: { has(host: string): boolean },
 ): SecretEntry | undefined {
+  if (name.startsWith(OTHER)) return findSecret(name.slice(OTHER.length), hosts);
   return Object.entries(secretCatalogue).find(([entryName, { per }]) => {
     if (per === undefined) {
       return name === entryName;
@@ -65,7 +73,10 @@ export function findSecret(
 /** The names that `secretVersions` can rotate in a cloud of these hosts. Fernet repositories rotate by a count of their own. */
 export function rotatableNames(hosts: readonly string[]): string[] {
   return Object.entries(secretCatalogue)
-    .filter(([, { fixed, given, of }]) => !fixed && !given && of === undefined)
+    .filter(
+      ([, { fixed, given, kind, of }]) =>
+        !fixed && !given && of === undefined && kind !== "certificate",
+    )
     .flatMap(([name, { per }]) => {
       if (per === "host") {
         return hosts.map((host) => `${name}-${host}`);

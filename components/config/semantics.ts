@@ -8,9 +8,10 @@ import { checkLibvirt } from "./libvirt";
 import { checkOperations } from "./operations";
 import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
 import { minimumSeedLength, networkNames } from "./schema";
+import { checkSecurity, checkTexts } from "./security-rules";
 import { checkPlacement, isRemovable } from "./storage";
 import { checkTls } from "./tls";
-import { findSecret, isGiven, overridableNames, rotatableNames } from "./secret-names";
+import { findSecret, isGiven, OTHER, overridableNames, rotatableNames } from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
@@ -49,6 +50,8 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkHeartbeats(candidate, warn);
   checkPasswordHashes(candidate, report);
   checkTls(candidate, report);
+  checkTexts(candidate, report);
+  checkSecurity(candidate, report, warn);
   checkLogin(candidate, report, warn);
   checkOperations(candidate, report);
   checkSecrets(candidate, report);
@@ -331,10 +334,11 @@ function checkPasswordHashes({ settings: { backend, keystone } }: Candidate, rep
 }
 
 function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report): void {
-  const { seed, secrets = {}, secretVersions = {} } = settings;
-  if (seed !== undefined && new Set(seed).size < 12) {
+  const { nextSeed, seed, secrets = {}, secretVersions = {} } = settings;
+  for (const [name, value] of Object.entries({ seed, nextSeed })) {
+    if (value === undefined || new Set(value).size >= 12) continue;
     report(
-      "seed",
+      name,
       "the value repeats a few characters and can be guessed",
       `use ${minimumSeedLength} random characters or more: openssl rand -base64 48`,
     );
@@ -354,7 +358,11 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
         "set keystone.fernet.version",
       );
     } else if (findSecret(name, hostNames)?.fixed) {
-      report(`secretVersions.${name}`, "this key can't be rotated yet", "remove it");
+      report(
+        `secretVersions.${name}`,
+        "this key can't be rotated alone",
+        "remove it, and use ./cloud secret rotate --all",
+      );
     } else if (
       !rotatable.includes(name) &&
       name !== "keystone-credential" &&
@@ -393,7 +401,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
         "only passwords can be set by hand, and this is a key",
         "remove it. To rotate the key, use secretVersions",
       );
-    } else if (!known) {
+    } else if (!known || name.startsWith(OTHER)) {
       report(
         `secrets.${name}`,
         "there is no such password",

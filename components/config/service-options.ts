@@ -34,8 +34,19 @@ export interface Pools {
  * - `fernet`: 32 bytes, base64url
  * - `cephx`: an AES key as Ceph writes it
  * - `tls`: a key on the curve P-256, in PEM
+ * - `certificate`: one that the stack issues, with its key unless it is a CA's
+ * - `thumbprint`: of the `tls` key of the same name (RFC 7638)
  */
-type SecretKind = "password" | "keyfile" | "ssh" | "ssh-public" | "fernet" | "cephx" | "tls";
+type SecretKind =
+  | "password"
+  | "keyfile"
+  | "ssh"
+  | "ssh-public"
+  | "fernet"
+  | "cephx"
+  | "tls"
+  | "certificate"
+  | "thumbprint";
 
 export interface SecretEntry {
   readonly kind: SecretKind;
@@ -46,8 +57,10 @@ export interface SecretEntry {
   readonly per?: "host" | "name" | "rotation";
   /** Another system knows it, so the operator has to set it. Any text will do: hosts get it quoted for this kind of file. */
   readonly given?: "alone" | "apache" | "oslo";
-  /** It can't be rotated yet: what it opens or encrypts would keep the old one. */
+  /** Only a new seed rotates it: that takes the old and the new one together. */
   readonly fixed?: true;
+  /** It follows a new seed one step before the others. */
+  readonly early?: true;
   /** The family whose public halves these are; they have its versions. */
   readonly of?: string;
 }
@@ -57,5 +70,13 @@ export function account(name: string, title: string): Record<string, SecretEntry
   return {
     [name]: { kind: "password", meaning: `${title}'s account in Keystone` },
     [`${name}-db`]: { kind: "password", meaning: `${title}'s database account` },
+  };
+}
+
+/** The same, and one in RabbitMQ. */
+export function accountWithBus(name: string, title: string): Record<string, SecretEntry> {
+  return {
+    ...account(name, title),
+    [`${name}-bus`]: { kind: "password", meaning: `${title}'s account in RabbitMQ` },
   };
 }

@@ -41,10 +41,28 @@ export function withFiles(raw: Options, folder = process.cwd(), edited?: unknown
 
 /** What cannot be read is named by the rules, as missing. */
 function namedFiles(
-  { backup, ldap, logs, openid, tls, updates }: Readonly<Record<string, unknown>>,
+  {
+    backup,
+    inventory,
+    ldap,
+    logs,
+    openid,
+    security,
+    tls,
+    updates,
+  }: Readonly<Record<string, unknown>>,
   folder: string,
 ): Record<string, string> {
-  const paths = [tls, ldap, openid, backup, logs, updates]
+  const paths = [
+    tls,
+    ldap,
+    openid,
+    backup,
+    logs,
+    updates,
+    security,
+    isMap(inventory) && inventory.bmc,
+  ]
     .filter(isMap)
     .flatMap((each) => [each.certificate, each.authority, each.record])
     .filter((value) => typeof value === "string");

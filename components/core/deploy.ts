@@ -2,10 +2,19 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Cloud, presentHosts } from "../config";
 import { remember } from "../config/once";
 import type { Secrets } from "../secrets";
+import { claimsOf } from "../secrets/versions";
+import { hostTlsFiles } from "../security/identities";
+import { offersTls } from "../security/stages";
 import { type Files, secretsIn, type Stage, type StepContent } from "./document";
 import type { Host } from "../hosts/host";
 import { Member } from "../hosts/members";
-import { installRunner, secretsDocument, storeSecrets, type Sent } from "../hosts/runner";
+import {
+  installRunner,
+  joinedSecrets,
+  secretsDocument,
+  type Sent,
+  storeSecrets,
+} from "../hosts/runner";
 import { Content } from "../openstack/content";
 import { Registration } from "../openstack/registration";
 import { operatorOptions, osloValidator, refuseUnusedOptions } from "./options";
@@ -62,6 +71,7 @@ export class Deployment {
   private readonly steps = new Map<StepName, ReadonlyMap<string, Step>>();
   private readonly unfinished = new Set<StepName>();
   private readonly runners = new Map<string, pulumi.Resource>();
+  private readonly stores = new Map<string, pulumi.Resource>();
   private readonly prepared = new Map<string, readonly pulumi.Resource[]>();
   private readonly secretsOfRoles = new Map<string, Sent>();
   private registered: Registration | undefined;
@@ -184,7 +194,9 @@ export class Deployment {
         {
           parent: this.component(entry),
           dependsOn: [
-            ...(entry.name === "base" ? [...host.up, this.runner(host)] : this.ready(host)),
+            ...(entry.name === "base"
+              ? [...host.up, this.runner(host), this.store(host)]
+              : this.ready(host)),
             ...here.flatMap((name) => this.on(name).get(host.name) ?? []),
             ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
             ...(stage === "start" ? this.needs(entry, host) : []),
@@ -204,7 +216,20 @@ export class Deployment {
   /** What has to work before a service starts on a host. */
   private needs(entry: Service, host: Host): readonly pulumi.Resource[] {
     const own = isApi(entry) && entry.name !== "keystone" ? [entry.name as ServiceName] : [];
-    return [...(entry.needs ?? []), ...own].flatMap((name) => {
+    const { cloud } = this.context;
+    // A daemon moves to loopback when no HAProxy looks for it at its former address.
+    const proxied =
+      offersTls(cloud) && entry.frontends?.some(({ mode }) => mode === "http")
+        ? (["haproxy"] as const)
+        : [];
+    // Services use each other's accounts too.
+    const accounts =
+      cloud.security.rotation && own.length > 0
+        ? servicesIn(cloud)
+            .filter(isApi)
+            .map(({ name }) => name as ServiceName)
+        : [];
+    return [...(entry.needs ?? []), ...own, ...proxied, ...accounts].flatMap((name) => {
       const needed = service(name);
       if (isApi(entry) && isApi(needed)) return this.registration().of(name);
       const works: StepName = `${name}.${needed.stages.start ? "start" : "verify"}`;
@@ -230,12 +255,14 @@ export class Deployment {
   /** What every service needs on its host: the secrets, and what `base` configures. */
   private ready(host: Host): readonly pulumi.Resource[] {
     return remember(this.prepared, host.name, () => {
+      return [...host.up, this.store(host), this.on("base.configure").get(host.name)!];
+    });
+  }
+
+  private store(host: Host): pulumi.Resource {
+    return remember(this.stores, host.name, () => {
       const options = { parent: this.component(service("base")), dependsOn: [this.runner(host)] };
-      return [
-        ...host.up,
-        storeSecrets(host, this.context.journal, this.secretsOf(host), options),
-        this.on("base.configure").get(host.name)!,
-      ];
+      return storeSecrets(host, this.context.journal, this.secretsOf(host), options);
     });
   }
 
@@ -246,11 +273,19 @@ export class Deployment {
     );
   }
 
-  /** Made once for all hosts of the same roles: it holds a key of each compute host, and there may be hundreds. */
+  /** Most of it is made once for all hosts of the same roles: it holds a key of each compute host, and there may be hundreds. */
   private secretsOf(host: Host): Sent {
-    return remember(this.secretsOfRoles, host.roles.join(" "), () =>
-      secretsDocument(this.context.secrets, secretNames(this.context, host)),
+    const { cloud, secrets } = this.context;
+    const own = secretsIn(hostTlsFiles(cloud, host) as Files).filter((name) =>
+      claimsOf(cloud, name),
     );
+    const shared = remember(this.secretsOfRoles, [host.state, ...host.roles].join(" "), () =>
+      secretsDocument(
+        secrets,
+        secretNames(this.context, host).filter((name) => !own.includes(name)),
+      ),
+    );
+    return own.length === 0 ? shared : joinedSecrets(shared, secretsDocument(secrets, own));
   }
 }
 
@@ -268,7 +303,8 @@ function secretNames(context: Context, host: Host): readonly string[] {
   const names = servicesOf(context.cloud, active).flatMap((entry) =>
     stagesOf(entry).flatMap((stage) => {
       const { files = {}, secrets = [] } = contentOf(context, entry, stage, active);
-      return [...secretsIn(files), ...secrets];
+      const ofDrain = host.state === "drained" ? entry.check(context.cloud, host).secrets : [];
+      return [...secretsIn(files), ...secrets, ...(ofDrain ?? [])];
     }),
   );
   return [...new Set(names)].sort();

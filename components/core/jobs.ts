@@ -1,4 +1,5 @@
 import type { Cloud, HostConfig } from "../config";
+import { versionOf } from "../secrets/versions";
 import { RUNNER, scriptFile, sortedJson, type StepContent } from "./document";
 import { lines, unitPath } from "./render";
 import type { ServiceFiles } from "./service";
@@ -21,14 +22,15 @@ export interface Task extends Pick<StepContent, "params" | "secrets"> {
 
 /** @param textOf What the document has in place of each script. */
 export function taskDocument(
-  { cloud: { secretVersions, timeFactor }, host }: OnHost,
+  { cloud, host }: OnHost,
   { params = {}, scripts, secrets = [], service, stage, timeout }: Task,
   textOf = scriptFile,
 ): object {
+  const { timeFactor } = cloud;
   return {
     step: { service, stage, host: host.name, timeout: timeout * timeFactor, timeFactor },
     params,
-    secrets: Object.fromEntries(secrets.map((name) => [name, secretVersions[name] ?? 1])),
+    secrets: Object.fromEntries(secrets.map((name) => [name, versionOf(cloud, name)])),
     script: scripts.map((name) => textOf(name)).join("\n"),
   };
 }

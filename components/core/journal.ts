@@ -16,7 +16,8 @@ export class Journal {
   /** Undefined before the first update that keeps a journal. */
   private readonly last: Entries | undefined;
   private readonly cutOff: ReadonlySet<string>;
-  private readonly lastFinished: boolean;
+  /** All steps of the last update have run. */
+  readonly lastFinished: boolean;
 
   constructor({ resources, pending }: State) {
     this.applied = new Map(resources.map((each) => [nameOf(each.urn), each]));

@@ -40,6 +40,8 @@ export interface Frontend {
   readonly slots?: (cloud: Cloud) => number;
   /** For a server without a login of its own: HAProxy asks for the user admin, with this secret. */
   readonly password?: string;
+  /** Where users post passwords, as a regular expression, and the status of a wrong one. */
+  readonly login?: { readonly path: string; readonly refused: number };
   /** What Keystone's catalogue says of it. */
   readonly endpoint?: Endpoint;
   /** For clients that look for another type at the same port. */
@@ -55,10 +57,29 @@ interface Endpoint {
   readonly path?: string;
 }
 
+/** What keeps strangers out of a port, with `security.tls`. */
+export type Protection =
+  /** The daemon listens on loopback. The host's TLS proxy offers it to controllers, or to all if it has a `login`. */
+  | { readonly by: "proxy"; readonly login?: string }
+  /** The daemon encrypts, and knows its clients. */
+  | { readonly by: "daemon"; readonly how: string }
+  /** It stays in clear text. */
+  | { readonly by: "firewall"; readonly why: string };
+
+export const PROXIED: Protection = { by: "proxy" };
+export const encrypted = (how: string): Protection => ({ by: "daemon", how });
+export const inClear = (why: string): Protection => ({ by: "firewall", why });
+export const CONTROLLERS_ONLY = encrypted("TLS, a controller's certificate");
+
 export interface Port {
   readonly port: number;
   readonly protocol: "tcp" | "udp";
   readonly purpose: string;
+  readonly protection: Protection;
+  /** The roles among its peers that need it. Default: controllers. */
+  readonly from?: readonly Role[] | "all";
+  /** Where it is in a cloud without TLS, if not at the same port. */
+  readonly clearPort?: number;
   /** The end of a range of ports. */
   readonly last?: number;
   /** Who may send to it: other hosts, only their tunnel endpoints, or also `firewall.operators`. Default hosts. */
@@ -69,8 +90,18 @@ export interface Port {
   readonly listens?: false;
 }
 
-export const tcp = (port: number, purpose: string): Port => ({ port, protocol: "tcp", purpose });
-export const udp = (port: number, purpose: string): Port => ({ port, protocol: "udp", purpose });
+export const tcp = (port: number, purpose: string, protection: Protection): Port => ({
+  port,
+  protection,
+  protocol: "tcp",
+  purpose,
+});
+export const udp = (port: number, purpose: string, protection: Protection): Port => ({
+  port,
+  protection,
+  protocol: "udp",
+  purpose,
+});
 
 /** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/order.md show it. */
 export interface Impact {
@@ -216,6 +247,8 @@ export interface Service {
   readonly unfinished?: Unfinished;
   readonly operations?: Operations | undefined;
   readonly inCeph?: InCeph;
+  /** Why its account in Keystone has the role admin. Default: it has only the role service. */
+  readonly needsAdmin?: string | undefined;
   /** Pacemaker runs the unit of its name on one controller. */
   readonly single?: true;
   /** Lines of Python for the dashboard's settings. */

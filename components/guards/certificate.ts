@@ -1,16 +1,12 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { type Cloud, ConfigError, type StackSecrets } from "../config";
-import { tlsKey } from "../secrets";
 import { NAMESPACE } from "../core/paths";
+import { plainSecret } from "../secrets";
+import { authorities } from "../security/identities";
 
 /** The key of the public VIP's certificate: the one that is set, or that of the seed; undefined without a seed. */
-export function certificateKey(
-  { stack, secretVersions }: Pick<Cloud, "stack" | "secretVersions">,
-  { seed, tlsPrivateKey }: StackSecrets,
-): string | undefined {
-  const name = "tls-public";
-  const version = secretVersions[name] ?? 1;
-  return tlsPrivateKey ?? (seed === undefined ? seed : tlsKey({ seed, stack, name, version }));
+export function certificateKey(cloud: Cloud, secrets: StackSecrets): string | undefined {
+  return secrets.tlsPrivateKey ?? (secrets.seed && plainSecret(cloud, secrets, "tls-public"));
 }
 
 /** @throws ConfigError where the certificate is another key's. */
@@ -30,4 +26,29 @@ export function checkPair(cloud: Cloud, key: string | undefined): void {
     "it doesn't match the private key of this stack",
     `request one: \`./cloud certificate request -s ${cloud.stack}\`. Or set the secret tlsPrivateKey to the certificate's key`,
   );
+}
+
+/** The certificates of the stack's own CAs. */
+export function plainAuthorities(
+  cloud: Cloud,
+  secrets: StackSecrets,
+  whom: "controllers" | "hosts",
+): string {
+  return authorities(cloud, whom)
+    .map((name) => plainSecret(cloud, secrets, name))
+    .join("");
+}
+
+/** The operator's CA must have signed this stack's, under its own name. */
+export function authorityRefusals(cloud: Cloud, secrets: StackSecrets): string[] {
+  if (!cloud.security.authority) return [];
+  const [signed, own] = [
+    new X509Certificate(cloud.security.authority),
+    new X509Certificate(plainAuthorities(cloud, secrets, "controllers")),
+  ];
+  if (signed.ca && signed.subject === own.subject && signed.publicKey.equals(own.publicKey))
+    return [];
+  return [
+    `security.authority: expected a CA with the stack's key and the subject ${own.subject}, got another certificate. Fix: have your CA sign \`./cloud certificate authority --request\` as an intermediate`,
+  ];
 }

@@ -4,7 +4,13 @@ import { writeCredentials } from "../access/credentials";
 import { OpenStack } from "../access/openstack";
 import { Repository } from "../access/repository";
 import { sshConfig } from "../access/ssh";
-import { type Cloud, type HostConfig, type Source, type StackSecrets } from "../config";
+import {
+  type Cloud,
+  type HostConfig,
+  presentHosts,
+  type Source,
+  type StackSecrets,
+} from "../config";
 import type { StepDocument } from "../core/document";
 import type { Outputs } from "../core/outputs";
 import { scriptPath } from "../core/paths";
@@ -13,7 +19,8 @@ import type { State } from "../core/state";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
-import { certificateKey, checkPair } from "./certificate";
+import { usesTls } from "../security/stages";
+import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { firstServers } from "./first-server";
 import { healthWithin } from "./health";
@@ -26,7 +33,9 @@ import { precheck, table as findingsTable } from "./precheck";
 import { restoreObjections } from "./restore";
 import { Rollout } from "./rollout";
 import { violations } from "./rules";
+import { securityLines, securityRefusals } from "./security";
 import { healthySeconds, type Skippable, skipped } from "./skip";
+import { replaceSshKeys } from "./ssh-keys";
 import { backUpState } from "./state-backup";
 import { storageObjections } from "./storage-life";
 import { rotationRefusals } from "./rotation";
@@ -58,13 +67,19 @@ export class Guards {
   checkChange(): void {
     const { cloud, known, life, secrets } = this;
     if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
+    if (cloud.security.rotation && secrets.nextSeed === undefined && !pulumi.runtime.isDryRun())
+      refuse([
+        "nextSeed is missing. Fix: use the stack file that ./cloud secret rotate --all wrote",
+      ]);
     refuse([
       ...life.refusals,
       ...growthRefusals(cloud, this.state),
       ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
+      ...securityRefusals(cloud, this.state),
     ]);
-    for (const line of life.lines) void pulumi.log.info(line);
+    for (const line of [...life.lines, ...securityLines(cloud, this.state)])
+      void pulumi.log.info(line);
   }
 
   /** Judges the planned steps by the rules. It connects to no host. */
@@ -88,8 +103,11 @@ export class Guards {
     const { cloud, known } = this;
     // Not in a preview: that of a pull request has another seed, and so another key.
     checkPair(cloud, certificateKey(cloud, this.secrets));
+    refuse(authorityRefusals(cloud, this.secrets));
     refuse([...proxyRefusals(cloud), ...(known.length === 0 ? parallelRefusals(cloud) : [])]);
     if (cloud.backend === "lab") await this.resumeLab();
+    else if (cloud.security.rotation === "used")
+      await replaceSshKeys(cloud, this.lasting(), this.secrets, outputs);
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
     await this.checkQuorum(outputs);
     await this.repair(outputs);
@@ -134,6 +152,15 @@ export class Guards {
         status,
       );
     }
+  }
+
+  /** The hosts that were deployed, are there, and are not reinstalled. */
+  private lasting(): HostConfig[] {
+    return presentHosts(this.cloud.hosts).filter(
+      (host) =>
+        this.known.some(({ name }) => name === host.name) &&
+        !this.life.rebuilt.some(({ name }) => name === host.name),
+    );
   }
 
   private runs(guard: Skippable): boolean {
@@ -245,6 +272,10 @@ export class Guards {
     return OpenStack.login({
       authUrl: keystoneUrl(this.cloud, vip),
       user: "admin",
+      authority:
+        vip === "internal" && usesTls(this.cloud)
+          ? plainAuthorities(this.cloud, this.secrets, "controllers")
+          : undefined,
       password,
       project: "admin",
       vip,

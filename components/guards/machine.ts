@@ -4,6 +4,7 @@ import { type Cloud, hostsWith } from "../config";
 import { isHostAddress, parseAddress, parseCidr } from "../config/network";
 import { ROOT } from "../core/paths";
 import { PARALLEL } from "../core/pulumi";
+import { type Secured, usesTls } from "../security/stages";
 
 /** What the guards ask of the machine that runs Pulumi. `./cloud` sets it up, and a plain `pulumi` may lack it. */
 
@@ -19,11 +20,12 @@ export function hasOwnPassphrase(stack: string, env = process.env): boolean {
 
 /** The provider would send the administrator's password to a company's proxy. One by SSH (socks5://) is there for the cloud. */
 export function proxyRefusals(
-  { vips: { internal } }: Pick<Cloud, "vips">,
+  { security, vips: { internal } }: Pick<Cloud, "vips"> & Partial<Secured>,
   env = process.env,
 ): string[] {
   const either = (name: string): string => [env[name], env[name.toLowerCase()]].find(Boolean) ?? "";
-  const proxy = either("HTTP_PROXY");
+  const variable = security && usesTls({ security }) ? "HTTPS_PROXY" : "HTTP_PROXY";
+  const proxy = either(variable);
   const isExempt = either("NO_PROXY")
     .split(/\s*,\s*/)
     .some((entry) => {
@@ -35,7 +37,7 @@ export function proxyRefusals(
   return proxy === "" || proxy.startsWith("socks") || isExempt
     ? []
     : [
-        `HTTP_PROXY is set, so the admin's password would go through that proxy. Fix: add ${internal} to NO_PROXY, or run eval "$(./cloud env)"`,
+        `${variable} is set, so the admin's password would go through that proxy. Fix: add ${internal} to NO_PROXY, or run eval "$(./cloud env)"`,
       ];
 }
 

@@ -21,7 +21,7 @@ interface NovaService {
   readonly disabled_reason: string | null;
 }
 
-interface NovaServer {
+export interface NovaServer {
   readonly image: "" | Json;
   readonly flavor: { readonly ephemeral: number };
   readonly id: string;
@@ -75,20 +75,23 @@ export class NovaHost {
         `${this.name} can't be emptied: ${stuck.map(({ id, status }) => `server ${id} is in ${status}`).join(", ")}. Fix: end that state, such as by \`openstack server unrescue\` or \`resize confirm\``,
       );
     say(`${this.name}: moving ${plural(servers.length, "VM")} away`);
-    for (const each of servers) {
-      const { id } = each;
-      await this.api.ask("POST", "compute", `/servers/${id}/action`, {
-        "os-migrateLive": { host: await this.destination(each), block_migration: "auto" },
-      });
-      await eventually(`server ${id} on another host`, GUEST_SECONDS, async () => {
-        const server = await this.api.get<Json>("compute", `/servers/${id}`, "server");
-        if (server["OS-EXT-STS:task_state"] !== null) return undefined;
-        if (server["OS-EXT-SRV-ATTR:host"] !== this.name) return true;
-        throw new Final(
-          `server ${id} stays on ${this.name}, so nothing restarted there. Fix: see nova-compute.log there`,
-        );
-      });
-    }
+    for (const each of servers) await this.move(each);
+  }
+
+  /** Migrates a running server to another host. */
+  async move(each: NovaServer): Promise<void> {
+    const { id } = each;
+    await this.api.ask("POST", "compute", `/servers/${id}/action`, {
+      "os-migrateLive": { host: await this.destination(each), block_migration: "auto" },
+    });
+    await eventually(`server ${id} on another host`, GUEST_SECONDS, async () => {
+      const server = await this.api.get<Json>("compute", `/servers/${id}`, "server");
+      if (server["OS-EXT-STS:task_state"] !== null) return undefined;
+      if (server["OS-EXT-SRV-ATTR:host"] !== this.name) return true;
+      throw new Final(
+        `server ${id} stays on ${this.name}, so nothing restarted there. Fix: see nova-compute.log there`,
+      );
+    });
   }
 
   /** Null if Nova may choose. */

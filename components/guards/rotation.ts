@@ -1,8 +1,9 @@
 import type { Cloud } from "../config";
-import { findSecret } from "../config/secret-names";
+import { findSecret, OTHER } from "../config/secret-names";
 import { documentOf, type State } from "../core/state";
+import { PER_SEED } from "../secrets/versions";
 
-/** Some keys can't be rotated: what they open or encrypt would keep the old one. They stay at the version that was deployed. */
+/** Some keys can't be rotated alone: what they open or encrypt would keep the old one. They stay at the version that was deployed. */
 export function rotationRefusals(
   { secretVersions }: Pick<Cloud, "secretVersions">,
   { resources }: State,
@@ -11,12 +12,15 @@ export function rotationRefusals(
     resources.flatMap((each) => Object.entries(documentOf(each)?.secrets ?? {})),
   );
   return [...deployed]
+    .map(([name, version]) => [name, ((version - 1) % PER_SEED) + 1] as const)
     .filter(
       ([name, version]) =>
-        version !== (secretVersions[name] ?? 1) && findSecret(name, new Set())?.fixed,
+        !name.startsWith(OTHER) &&
+        version !== (secretVersions[name] ?? 1) &&
+        findSecret(name, new Set())?.fixed,
     )
     .map(
       ([name, version]) =>
-        `secretVersions.${name}: this key can't be rotated yet, and the cloud has version ${version}. Fix: set it to ${version}`,
+        `secretVersions.${name}: this key can't be rotated alone, and the cloud has version ${version}. Fix: set it to ${version}`,
     );
 }

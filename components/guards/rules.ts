@@ -29,7 +29,7 @@ export interface Rule {
 
 const DAY_MS = 24 * 3600 * 1000;
 /** Let's Encrypt advises to renew a certificate that early. */
-const ENOUGH_DAYS = 30;
+export const ENOUGH_DAYS = 30;
 
 function certificate({ documents }: Judged): { from: number; until: number } | undefined {
   const file = documents
@@ -38,6 +38,14 @@ function certificate({ documents }: Judged): { from: number; until: number } | u
   if (file === undefined) return undefined;
   const { validFrom, validTo } = new X509Certificate(file.content);
   return { from: Date.parse(validFrom), until: Date.parse(validTo) };
+}
+
+function ownTls({ documents }: Judged): { days: number; tls?: string } {
+  const params = documents.find((each) => each.params?.certificates_end)?.params as
+    Record<"certificates_end" | "tls", string> | undefined;
+  return params
+    ? { days: (Date.parse(params.certificates_end) - Date.now()) / DAY_MS, tls: params.tls }
+    : { days: Infinity };
 }
 
 const day = (time: number): string => new Date(time).toISOString().slice(0, 10);
@@ -192,6 +200,42 @@ export const RULES: readonly Rule[] = [
       const left = (until - Date.now()) / DAY_MS;
       return left >= 0 && left < ENOUGH_DAYS
         ? [`tls.certificate: expected ${ENOUGH_DAYS} more days, but it ends on ${day(until)}`]
+        : [];
+    },
+  },
+  {
+    name: "tls-between-hosts",
+    severity: "advisory",
+    demand: "Outside the lab, the hosts require TLS of each other.",
+    reason:
+      "Tokens, SQL and messages would cross the management network in clear text, and a compute host has an administrator's password.",
+    fix: "set it to required for a new cloud. For a running one, see docs/security.md",
+    find: (plan) => {
+      const { tls = "off" } = ownTls(plan);
+      return plan.lab || tls === "required" ? [] : [`security.tls: expected required, got ${tls}`];
+    },
+  },
+  {
+    name: "host-certificates-in-date",
+    severity: "mandatory",
+    demand: "The hosts' certificates are valid today.",
+    reason: "Hosts would refuse each other.",
+    fix: "run `./cloud certificate renew`",
+    find: (plan) =>
+      ownTls(plan).days < 0
+        ? ["security.certificatesUntil: expected this month or a later one, got a past one"]
+        : [],
+  },
+  {
+    name: "host-certificates-last",
+    severity: "advisory",
+    demand: `The hosts' certificates are valid for ${ENOUGH_DAYS} more days.`,
+    reason: "The cloud stops when they end.",
+    fix: "run `./cloud certificate renew`",
+    find: (plan) => {
+      const { days } = ownTls(plan);
+      return days >= 0 && days < ENOUGH_DAYS
+        ? [`security.certificatesUntil: expected ${ENOUGH_DAYS} more days, got ${Math.floor(days)}`]
         : [];
     },
   },

@@ -73,12 +73,12 @@ export function bmcFencing(cloud: Timing, host: string, bmc: Bmc): Fencing {
         ipport: bmc.port,
         password_script: `cat ${password}`,
         power_wait: 0,
-        // BMCs sign their certificates themselves.
-        ssl_insecure: 1,
+        ...(bmc.authority ? { ssl_secure: 1 } : { ssl_insecure: 1 }),
         username: bmc.user,
       },
       files: {
         ...files,
+        ...(bmc.authority && { "/etc/openstack-ha/bmc-authority.pem": { content: bmc.authority } }),
         [`/usr/sbin/${REDFISH_AGENT}`]: {
           content: wrapper(cloud, REDFISH_AGENT),
           mode: "0755",

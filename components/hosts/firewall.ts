@@ -1,10 +1,13 @@
 import { lines } from "../core/render";
-import { type Port, type ServiceFiles, type Target, tcp } from "../core/service";
-import type { NetworkName } from "../config";
+import { encrypted, type Port, type ServiceFiles, type Target, tcp } from "../core/service";
+import type { Cloud, NetworkName } from "../config";
 import { tenantRanges } from "../config/providers";
 import { contains, isVersion6 } from "../config/spans";
 import { runsOn } from "../core/runs-on";
-import { hostPeers, tunnelPeers } from "./peers";
+import { grouped } from "../core/text";
+import { metricsPorts, openPorts } from "../security/ports";
+import { requiresTls } from "../security/stages";
+import { hostPeers, rolePeers, tunnelPeers } from "./peers";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";
 /** Tables of services. They load with the firewall, because a restart of nftables.service removes all. */
@@ -108,13 +111,17 @@ function peersChain(target: Target): string[] {
   const { operators, shareClients, trusted } = cloud.firewall;
   const { scrapers } = cloud.monitoring;
   const own = services.filter((each) => runsOn({ roles: host.roles }, each));
-  const metrics = own.flatMap(({ operations: { metricsPort } = {} }) =>
-    cloud.monitoring.enabled && metricsPort ? tcp(metricsPort, "metrics") : [],
+  const metrics = openPorts(
+    cloud,
+    own.flatMap((each) => metricsPorts(cloud, each)),
   );
   const ports: Port[] = [
     ...metrics,
-    ...own.flatMap((each) => each.ports).filter(({ listens }) => listens !== false),
-    { ...tcp(host.ssh.port, "SSH"), peers: "operators" },
+    ...openPorts(
+      cloud,
+      own.flatMap((each) => each.ports),
+    ),
+    { ...tcp(host.ssh.port, "SSH", encrypted("SSH, a key")), peers: "operators", from: "all" },
   ];
   const openTo = (who: Port["peers"]): string[] =>
     to(ports.filter(({ peers = "hosts" }) => peers === who));
@@ -138,7 +145,7 @@ function peersChain(target: Target): string[] {
       ...from(tunnelPeers(cloud), `${port} accept`),
       `${port} drop`,
     ]),
-    ...from(hostPeers(cloud), "accept"),
+    ...(requiresTls(cloud) ? byRole(cloud, ports) : from(hostPeers(cloud), "accept")),
     ...to(own.find(({ name }) => name === "ceph")?.ports ?? []).flatMap((port) =>
       from(shareClients, `${port} accept`),
     ),
@@ -154,6 +161,20 @@ function peersChain(target: Target): string[] {
     ),
     ...to(ports).map((port) => `${port} drop`),
   ]);
+}
+
+/** Hosts reach the ports that their roles need. Other machines on their networks reach only those that are for all. */
+function byRole(cloud: Cloud, ports: readonly Port[]): string[] {
+  const rolesOf = ({ from = ["controller"] }: Port): NonNullable<Port["from"]> => from;
+  const numbers = ports
+    .filter(({ protocol }) => protocol === "tcp")
+    .map(({ last, port }) => (last ? `${port}-${last}` : port));
+  const own = grouped(ports, (port) => String(rolesOf(port))).flatMap((same) => {
+    const roles = rolesOf(same[0]!);
+    const senders = roles === "all" ? hostPeers(cloud) : rolePeers(cloud, ...roles);
+    return to(same).flatMap((port) => from(senders, `${port} accept`));
+  });
+  return [...own, ...from(hostPeers(cloud), `tcp dport != ${set(numbers)} accept`)];
 }
 
 /** What `peersChain` does with SSH from this address. */

@@ -12,6 +12,7 @@ import {
 } from "../config";
 import { HYPERVISOR_IS_ON } from "../config/libvirt";
 import type { Secrets } from "../secrets";
+import { versionInSeed } from "../secrets/versions";
 import { service } from "../services";
 import { readScript, scriptFile, sortedJson } from "../core/step";
 import { virshFencing } from "./fencing";
@@ -310,7 +311,7 @@ export function hypervisorOf(cloud: Cloud, host: Pick<HostConfig, "failureDomain
 export type HostSpec = ReturnType<typeof hostSpec>;
 
 export function hostSpec(
-  { cloud, secrets }: { cloud: Cloud; secrets: Pick<Secrets, "ref"> },
+  { cloud }: { cloud: Cloud; secrets: Pick<Secrets, "ref"> },
   host: HostConfig,
 ) {
   const { sizes, storeDiskGiB, pool } = cloud.libvirt;
@@ -343,7 +344,7 @@ export function hostSpec(
     network: networkConfig(cloud, host),
     // Versions of the keys that a first boot is given.
     keys: Object.fromEntries(
-      ["ssh-deployer", `ssh-host-${host.name}`].map((key) => [key, secrets.ref(key).version]),
+      ["ssh-deployer", `ssh-host-${host.name}`].map((key) => [key, versionInSeed(cloud, key)]),
     ),
   };
 }

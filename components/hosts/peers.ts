@@ -60,3 +60,14 @@ export const unforgeable = once((cloud: Cloud): readonly string[] => [
     ...INTERNAL.filter((each) => hasTenants(cloud, each)).flatMap((each) => hostsOn(cloud, each)),
   ]),
 ]);
+
+/** The hosts with any of these roles. */
+export const rolePeers = once((cloud: Cloud, ...wanted: string[]): readonly string[] =>
+  cloud.hosts
+    .filter(({ roles }) => roles.some((role) => wanted.includes(role)))
+    .flatMap(({ addresses, roles }) =>
+      INTERNAL.filter((purpose) => portsNeeded(cloud, roles).includes(cloud.layout[purpose])).map(
+        (purpose) => addresses[purpose],
+      ),
+    ),
+);

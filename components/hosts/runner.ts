@@ -89,6 +89,15 @@ export function secretsDocument(secrets: Secrets, names: readonly string[]): Sen
   return { stdin, plain: JSON.stringify(names.map((name) => secrets.ref(name))) };
 }
 
+export function joinedSecrets(...parts: readonly Sent[]): Sent {
+  const stdin = pulumi
+    .all(parts.map((each) => each.stdin))
+    .apply((texts) =>
+      sortedJson(Object.assign({}, ...texts.map((text) => JSON.parse(text) as object))),
+    );
+  return { stdin: pulumi.secret(stdin), plain: parts.map(({ plain }) => plain).join("") };
+}
+
 /** scripts/lib as one shell script that puts the runner on a host. */
 export function runnerScript(): string {
   const read = (name: string): string => scriptFile(`lib/${name}`);

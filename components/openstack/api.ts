@@ -1,16 +1,23 @@
 import { type Cloud, otherControllers } from "../config";
 import { type Check, type StepContent, withParams } from "../core/document";
+import { localUrl, peerUrl, vipUrl } from "../core/url";
 import type { Host } from "../hosts/host";
 import { dropInPath, type IniSections, merged, unitPath } from "../core/render";
 import {
   type Frontend,
   type Impact,
   type OsloOptions,
+  type Protection,
+  PROXIED,
   type Service,
   type ServiceFiles,
   type StagePlan,
   tcp,
 } from "../core/service";
+import { others } from "../secrets/versions";
+import { identityFile } from "../security/identities";
+import { listenAddress } from "../security/ports";
+import { sandbox, trusting } from "../security/sandbox";
 import {
   daemonCommand,
   daemonUnit,
@@ -20,7 +27,6 @@ import {
   uwsgiDropIn,
   uwsgiIni,
 } from "./oslo";
-import { hostUrl } from "../core/url";
 
 /** OpenStack's release. Another one changes the schemas of its databases; a security update of a package doesn't. */
 export const RELEASE = "2025.1";
@@ -29,12 +35,17 @@ export const RELEASE = "2025.1";
 interface Api extends Partial<Frontend> {
   readonly port: number;
   readonly purpose: string;
+  /** Default: only controllers reach it. */
+  readonly protection?: Protection;
   /**
    * How uWSGI runs it in Debian's unit, by default with `workers.apiProcesses` and `workers.apiThreads`. Leave it out for an API that
    * is one of the `daemons`.
    */
-  readonly uwsgi?: Partial<Uwsgi> &
-    Pick<Uwsgi, "program" | "unit"> & { readonly minProcesses?: (cloud: Cloud) => number };
+  readonly uwsgi?: Partial<Omit<Uwsgi, "patch">> &
+    Pick<Uwsgi, "program" | "unit"> & {
+      readonly minProcesses?: (cloud: Cloud) => number;
+      readonly patch?: (cloud: Cloud) => string | undefined;
+    };
 }
 
 interface ApiServiceArgs {
@@ -56,6 +67,13 @@ interface ApiServiceArgs {
   readonly daemons?: readonly string[];
   /** Daemons that Debian ships without a unit. */
   readonly daemonsWithoutUnit?: readonly string[];
+  /** Those of its daemons that need sudo, and so have no sandbox. */
+  readonly privileged?: readonly string[];
+  /** Folders that it writes to, besides its own. */
+  readonly writes?: (cloud: Cloud) => readonly string[];
+  /** It shows the controller's certificate to a server. It reads that for each connection. */
+  readonly hasCertificate?: true;
+  readonly needsAdmin?: string;
   /** Further lines for its units. */
   readonly unitOptions?: readonly string[];
   /** Variables for its units. */
@@ -100,7 +118,11 @@ export function apiService(args: ApiServiceArgs): Service {
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
 
-  const environment = (cloud: Cloud): string[] => [
+  const environment = (cloud: Cloud, unit: string): string[] => [
+    ...trusting(cloud),
+    ...(args.privileged?.includes(unit)
+      ? []
+      : sandbox(cloud, name, ...(args.writes?.(cloud) ?? []))),
     ...Object.entries(args.environment?.(cloud) ?? {}).map(
       (pair) => `Environment=${pair.join("=")}`,
     ),
@@ -119,7 +141,7 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, minProcesses, ...app }) => [
+    ...mapped(programs, ({ ini, minProcesses, patch, ...app }) => [
       ini,
       {
         content: uwsgiIni({
@@ -127,28 +149,36 @@ export function apiService(args: ApiServiceArgs): Service {
           processes: Math.max(cloud.workers.apiProcesses, minProcesses?.(cloud) ?? 1),
           threads: cloud.workers.apiThreads,
           ...app,
+          patch: patch?.(cloud),
         }),
       },
     ]),
     ...mapped(programs, ({ unit, port, ini }) => [
       dropInPath(unit),
-      { content: uwsgiDropIn(unit, host, port, ini, ...environment(cloud)) },
+      {
+        content: uwsgiDropIn(
+          unit,
+          listenAddress(cloud, host),
+          port,
+          ini,
+          ...environment(cloud, unit),
+        ),
+      },
     ]),
     ...mapped(daemons, (daemon) => [
       dropInPath(daemon),
-      { content: dropIn(daemon, command(daemon), ...PERSISTENT, ...environment(cloud)) },
+      { content: dropIn(daemon, command(daemon), ...PERSISTENT, ...environment(cloud, daemon)) },
     ]),
     ...mapped(daemonsWithoutUnit, (daemon) => [
       unitPath(daemon),
-      { content: daemonUnit(daemon, name, command(daemon)) },
+      { content: daemonUnit(daemon, name, command(daemon), ...environment(cloud, daemon)) },
     ]),
   });
-  const urlsAt = (address: string): string[] =>
-    apis.map(({ port, check: path = HEALTHCHECK }) => hostUrl(address, port, path));
+  const { port: mainPort, check: mainCheck = HEALTHCHECK } = apis[0]!;
   const check: Check = (cloud, host) => ({
     params: {
       units: units.filter((unit) => !args.idle?.(cloud).includes(unit.replace(".service", ""))),
-      urls: urlsAt(host.addresses.management),
+      urls: apis.map(({ port, check: path = HEALTHCHECK }) => localUrl(cloud, host, port, path)),
       ...args.check?.(cloud),
     },
     verify: args.check ? `${name}/verify.sh` : "lib/verify-api.sh",
@@ -175,8 +205,8 @@ export function apiService(args: ApiServiceArgs): Service {
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
     disabled: args.disabled ?? [],
-    ports: apis.map(({ port, purpose }) => tcp(port, purpose)),
-    frontends: apis.map(({ purpose: _purpose, uwsgi, ...offer }) => ({
+    ports: apis.map(({ port, protection = PROXIED, purpose }) => tcp(port, purpose, protection)),
+    frontends: apis.map(({ protection: _protection, purpose: _purpose, uwsgi, ...offer }) => ({
       name,
       unit: uwsgi?.unit,
       vips: ["internal", "public"],
@@ -214,10 +244,14 @@ export function apiService(args: ApiServiceArgs): Service {
     check,
     needs: args.needs ?? [],
     panels: args.panels,
+    needsAdmin: args.needsAdmin,
     stages: {
       configure: {
         content: ({ cloud, host }) => ({
-          files: files(cloud, host),
+          files: {
+            ...files(cloud, host),
+            ...(args.hasCertificate && identityFile(cloud, host, "controller", name)),
+          },
           directories: { ...configFolder(name), ...args.directories },
         }),
       },
@@ -231,8 +265,10 @@ export function apiService(args: ApiServiceArgs): Service {
             ...withParams(check(cloud, host), {
               ...params,
               files: Object.keys(files(cloud, host)),
-              others: otherControllers(cloud, host).map((address) => urlsAt(address)[0]!),
-              proxied: urlsAt(cloud.vips.internal)[0]!,
+              others: otherControllers(cloud, host).map((address) =>
+                peerUrl(cloud, address, mainPort, mainCheck),
+              ),
+              proxied: vipUrl(cloud, "internal", mainPort, mainCheck),
             }),
             secrets,
             script: [args.start ? `${name}/start.sh` : "lib/start-units.sh", "lib/await-proxy.sh"],
@@ -262,7 +298,7 @@ export function databaseStage(
     afterAll: ["mariadb.start"],
     content: ({ cloud }) => ({
       params: { ...params(cloud), release: RELEASE },
-      secrets: [`${name}-db`, ...secrets],
+      secrets: [`${name}-db`, ...others(cloud, `${name}-db`), ...secrets],
       script,
     }),
   };

@@ -1,12 +1,16 @@
 import { type Cloud, hostsWith } from "../config";
+import { OTHER } from "../config/secret-names";
 import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
-import { type ServiceFiles } from "../core/service";
+import type { ServiceFiles } from "../core/service";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
 import { type IniSections, lines, MANAGED, secret } from "../core/render";
+import { TRUST_CONTROLLERS } from "../security/identities";
+import { usesTls } from "../security/stages";
 import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
 import { hostUrl, url, vipUrl } from "../core/url";
+import { AMQP, busAccount } from "../shared/rabbitmq/accounts";
 
 /** What OpenStack's services have in common: sections of their files, and the units that run them. Pure. */
 
@@ -36,7 +40,7 @@ function databaseUrl(cloud: Cloud, account: string, name = account): string {
   return url(
     "mysql+pymysql",
     `${account}:${secret(`${account}-db`)}@${cloud.vips.internal}`,
-    `/${name}?charset=utf8mb4&read_timeout=${timeout}&write_timeout=${timeout}`,
+    `/${name}?charset=utf8mb4&read_timeout=${timeout}&write_timeout=${timeout}${usesTls(cloud) ? `&ssl_ca=${TRUST_CONTROLLERS}` : ""}`,
   );
 }
 
@@ -53,12 +57,12 @@ export function databaseSection(cloud: Cloud, account: string, name = account): 
 }
 
 /** Locks that all controllers respect, by MariaDB's GET_LOCK on the one member that takes writes. */
-export function coordinationSection({ vips }: Cloud, account: string): Section {
+export function coordinationSection(cloud: Cloud, account: string): Section {
   return {
     backend_url: url(
       "mysql",
-      `${account}:${secret(`${account}-db`)}@${vips.internal}`,
-      `/${account}`,
+      `${account}:${secret(`${account}-db`)}@${cloud.vips.internal}`,
+      `/${account}${usesTls(cloud) ? `?ssl_ca=${TRUST_CONTROLLERS}` : ""}`,
     ),
   };
 }
@@ -73,16 +77,31 @@ function cacheDeadRetry(cloud: Cloud): number {
   return cloud.former["memcached.deadRetrySeconds"] ?? timeoutsOf(cloud).cacheSeconds.deadRetry;
 }
 
-export function cacheSection(cloud: Cloud): Section {
+export function cacheSection(cloud: Cloud, host: Pick<Host, "name">): Section {
   return {
     // The pool takes a dead memcached out for a while; the plain client fails on it each time.
     backend: "oslo_cache.memcache_pool",
     enabled: true,
     // After a short loss of the network all count as dead, and Keystone is several times slower without a cache.
     memcache_dead_retry: cacheDeadRetry(cloud),
-    memcache_servers: memcachedServers(cloud),
+    memcache_servers: memcachedServers(cloud, host),
     memcache_socket_timeout: cacheTimeout(cloud, "socket"),
   };
+}
+
+/** Of all compute hosts. */
+export const COMPUTE_ACCOUNT = "nova-compute";
+
+export const standIn = (account: string): string => `${account}-stand-in`;
+
+/** A new password ends a user's tokens at once. So before it changes with the seed, the services move to a stand-in. */
+export function loginOf(
+  { security }: Cloud,
+  account: string,
+): Record<"password" | "username", string> {
+  return security.rotation === "offered"
+    ? { password: secret(OTHER + account), username: standIn(account) }
+    : { password: secret(account), username: account };
 }
 
 /** How a service speaks to the others, with its own account. */
@@ -90,12 +109,11 @@ export function accountSection(cloud: Cloud, account: string): Section {
   return {
     auth_type: "password",
     auth_url: keystoneUrl(cloud, "internal"),
-    password: secret(account),
+    ...loginOf(cloud, account),
     project_domain_name: "Default",
     project_name: "service",
     region_name: cloud.region,
     user_domain_name: "Default",
-    username: account,
   };
 }
 
@@ -151,11 +169,13 @@ export function policyFile(name: string, rules: Readonly<Record<string, string>>
 export const policyPath = (name: string): string => `/etc/${name}/policy.d/50_openstack_ha.yaml`;
 
 /** Every broker: a client that loses one goes to the next. */
-export function transportUrl(cloud: Cloud): string {
+export function transportUrl(cloud: Cloud, service: string): string {
+  const { password, user, vhost } = busAccount(cloud, service);
   const brokers = hostsWith(cloud, "controller").map(
-    (host) => `openstack:${secret("rabbitmq-openstack")}@${host.addresses.management}:5672`,
+    (host) =>
+      `${user}:${secret(password)}@${host.addresses.management}:${usesTls(cloud) ? AMQP.tls : AMQP.clear}`,
   );
-  return url("rabbit", brokers.join(","), "/");
+  return url("rabbit", brokers.join(","), vhost === "/" ? vhost : `/${vhost}`);
 }
 
 /** For the section DEFAULT of a service that waits for answers on the message bus. oslo.messaging's own limit is 60 s. */
@@ -164,8 +184,9 @@ export function callTimeout({ timeFactor }: Cloud): Section {
 }
 
 /** Quorum queues for everything, and streams for what goes to all. */
-export function rabbitSection(): Section {
+export function rabbitSection(cloud: Cloud): Section {
   return {
+    ...(usesTls(cloud) && { ssl: true, ssl_ca_file: TRUST_CONTROLLERS }),
     kombu_reconnect_delay: 0.5,
     // Streams are read with a limit or not at all.
     rabbit_qos_prefetch_count: 1,
@@ -190,6 +211,8 @@ export interface Uwsgi {
    * of the rules.
    */
   readonly loadPolicy?: string;
+  /** A file of Python that changes the preloaded modules. */
+  readonly patch?: string | undefined;
   readonly processes: number;
   readonly threads: number;
   /** Further options, as Debian's file has them. */
@@ -244,6 +267,7 @@ export function uwsgiIni(app: Uwsgi): string {
       ...(app.preload ?? []).map((module) => `shared-pyimport = ${module}`),
       ...(app.options ?? []),
     ].sort(),
+    ...(app.patch ? [`shared-pyimport = ${app.patch}`] : []),
     // Last, so that it covers the modules above.
     `shared-pyimport = ${FREEZE}`,
   ].join("\n")}\n`;
@@ -299,14 +323,14 @@ function besideUnit(name: string, what: "drain" | "reload"): string {
  */
 export function uwsgiDropIn(
   name: string,
-  host: Pick<Host, "addresses">,
+  address: string,
   port: number,
   ini: string,
   ...options: readonly string[]
 ): string {
   return dropIn(
     name,
-    `/usr/bin/uwsgi_python3 --http-socket ${host.addresses.management}:${port} --ini ${ini}`,
+    `/usr/bin/uwsgi_python3 --http-socket ${address}:${port} --ini ${ini}`,
     // Workers take the service's new configuration one after the other, so that somebody always answers.
     `ExecReload=+/usr/bin/touch ${besideUnit(name, "reload")}`,
     ...options,
@@ -314,7 +338,12 @@ export function uwsgiDropIn(
 }
 
 /** A unit whose daemon comes back whatever ended it, for what Debian ships without one. */
-export function daemonUnit(name: string, account: string, command: string): string {
+export function daemonUnit(
+  name: string,
+  account: string,
+  command: string,
+  ...options: readonly string[]
+): string {
   return lines(
     "[Unit]",
     `Description=OpenStack ${name}`,
@@ -327,6 +356,7 @@ export function daemonUnit(name: string, account: string, command: string): stri
     `WorkingDirectory=/var/lib/${account}`,
     `ExecStart=${command}`,
     ...messaging(name),
+    ...options,
     "Restart=always",
     "RestartSec=1",
     "LimitNOFILE=65535",

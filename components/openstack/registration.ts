@@ -1,17 +1,22 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
+import { OTHER } from "../config/secret-names";
 import type { Context } from "../core/deploy";
-import { type Frontend, isApi } from "../core/service";
+import { type Frontend, isApi, type Service } from "../core/service";
+import { authorities } from "../security/identities";
+import { offersTls, requiresTls } from "../security/stages";
 import { type ServiceName, servicesIn } from "../services";
-import { keystoneUrl } from "./oslo";
+import { COMPUTE_ACCOUNT, keystoneUrl, standIn } from "./oslo";
 import { removedServices } from "../core/removal";
 import { vipUrl } from "../core/url";
 import { hasOneController } from "../config/availability";
 import { withDatabases } from "./databases";
 
-/** What an account of the cloud's own services may do: anything, and act for a user whose token has run out. */
-const SERVICE_ROLES = ["admin", "service"] as const;
+/** With `service`, an account validates tokens, and acts for a user whose token has run out. */
+function rolesOf(cloud: Cloud, { needsAdmin }: Service): string[] {
+  return needsAdmin || !requiresTls(cloud) ? ["admin", "service"] : ["service"];
+}
 
 /**
  * What the cloud's own services need in Keystone, through its API: their accounts, and their place in the catalogue.
@@ -45,7 +50,10 @@ export class Registration extends pulumi.ComponentResource {
       const { name, frontends = [] } = entry;
       if (name === "keystone" || !isApi(entry)) continue;
       this.entries.set(name, [
-        ...this.account(context, name, project, roles, options),
+        ...this.account(context, name, rolesOf(cloud, entry), project, roles, options),
+        ...(name === "nova" && offersTls(cloud)
+          ? this.account(context, COMPUTE_ACCOUNT, ["service"], project, roles, options)
+          : []),
         ...frontends
           .flatMap(withSecond)
           .flatMap((frontend) => this.endpoints(cloud, frontend, options)),
@@ -66,26 +74,35 @@ export class Registration extends pulumi.ComponentResource {
 
   private account(
     context: Context,
-    name: string,
+    account: string,
+    granted: readonly string[],
     project: openstack.identity.Project,
     roles: pulumi.Output<Readonly<Record<string, string>>>,
     options: pulumi.CustomResourceOptions,
   ): pulumi.Resource[] {
-    const { id: userId } = user(context, name, {}, options);
-    return SERVICE_ROLES.map(
-      (role) =>
-        new openstack.identity.RoleAssignment(
-          `registration-role-${name}-${role}`,
-          {
-            projectId: project.id,
-            roleId: roles.apply((ids) => ids[role] ?? missingRole(role)),
-            userId,
-          },
-          // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
-          // They get new ones only when the only controller is reinstalled.
-          { ...options, ignoreChanges: hasOneController(context.cloud) ? [] : ["roleId"] },
-        ),
-    );
+    const { cloud, secrets } = context;
+    const users: [string, openstack.identity.UserArgs][] = [[account, {}]];
+    if (cloud.security.rotation) {
+      const next = cloud.security.rotation === "offered" ? OTHER + account : account;
+      users.push([standIn(account), { password: secrets.value(next) }]);
+    }
+    return users.flatMap(([name, more]) => {
+      const { id: userId } = user(context, name, more, options);
+      return granted.map(
+        (role) =>
+          new openstack.identity.RoleAssignment(
+            `registration-role-${name}-${role}`,
+            {
+              projectId: project.id,
+              roleId: roles.apply((ids) => ids[role] ?? missingRole(role)),
+              userId,
+            },
+            // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
+            // They get new ones only when the only controller is reinstalled.
+            { ...options, ignoreChanges: hasOneController(context.cloud) ? [] : ["roleId"] },
+          ),
+      );
+    });
   }
 
   private endpoints(
@@ -128,14 +145,21 @@ function withSecond(frontend: Frontend): Frontend[] {
 export const ACCOUNT = "registration-user-";
 
 function user(
-  { secrets }: Context,
+  { cloud, secrets }: Context,
   name: string,
   more: openstack.identity.UserArgs,
   options: pulumi.CustomResourceOptions,
 ): openstack.identity.User {
   return new openstack.identity.User(
     `${ACCOUNT}${name}`,
-    { name, password: secrets.value(name), description: `Account of ${name}`, ...more },
+    {
+      name,
+      password: more.password ?? secrets.value(name),
+      description: `Account of ${name}`,
+      // Otherwise anyone could stop the service with wrong passwords.
+      ...(offersTls(cloud) && { ignoreLockoutFailureAttempts: true }),
+      ...more,
+    },
     options,
   );
 }
@@ -178,6 +202,11 @@ export function adminLogin({
   return {
     authUrl: keystoneUrl(cloud, "internal"),
     endpointType: "internal",
+    ...(offersTls(cloud) && {
+      cacertFile: pulumi.concat(
+        ...authorities(cloud, "controllers").map((name) => secrets.value(name)),
+      ),
+    }),
     // A VIP that moves while a request is under way is no reason to fail.
     maxRetries: 5,
     password: secrets.value("keystone-admin"),

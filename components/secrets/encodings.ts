@@ -144,6 +144,14 @@ export function deriveText(key: DerivationKey, entry: SecretEntry): string {
       return fernetKey(key);
     case "cephx":
       return cephxKey(key);
+    case "thumbprint": {
+      const { crv, kty, x, y } = crypto.createPublicKey(tlsKey(key)).export({ format: "jwk" });
+      return crypto
+        .createHash("sha256")
+        .update(JSON.stringify({ crv, kty, x, y }))
+        .digest("base64url");
+    }
+    case "certificate":
     case "tls":
       return tlsKey(key);
     case "ssh":

@@ -3,10 +3,12 @@ import { type Cloud, loadSecretInputs, type SecretInputs, type StackSecrets } fr
 import { remember } from "../config/once";
 import { findSecret, secretCatalogue } from "../config/secret-names";
 import type { SecretEntry } from "../config/service-options";
-import { type DerivationKey, deriveText, sshKeyPair } from "./encodings";
+import { derivationKey, derive, seedOf } from "./derive";
+import { sshKeyPair } from "./encodings";
 import { credentialRepository, fernetRepository } from "./repositories";
 import { QUOTED } from "../core/render";
 import { givenSecrets } from "../config/given-secrets";
+import { type Versioned, versionOf, withoutOther } from "./versions";
 
 export * from "./encodings";
 export * from "./repositories";
@@ -19,8 +21,7 @@ export * from "./repositories";
  */
 
 /** The part of a cloud that its secrets depend on. */
-type SecretsOf = Pick<Cloud, "stack" | "hosts" | "keystone" | "secretVersions"> &
-  Parameters<typeof givenSecrets>[0];
+type SecretsOf = Versioned & Pick<Cloud, "keystone"> & Parameters<typeof givenSecrets>[0];
 
 /** The secrets of one cloud. Every value is a secret output; names and versions are plain. */
 export class Secrets {
@@ -45,10 +46,8 @@ export class Secrets {
    * @throws Error where there is no such secret: a mistake in this program, not in the configuration.
    */
   ref(name: string): { name: string; version: number } {
-    const { of, per } = this.entry(name);
-    if (of !== undefined) return { name, version: this.ref(pairOf(name, of)).version };
-    // A rotation's key has its number in its name.
-    return { name, version: per === "rotation" ? 1 : (this.cloud.secretVersions[name] ?? 1) };
+    this.entry(name);
+    return { name, version: versionOf(this.cloud, name) };
   }
 
   /**
@@ -62,9 +61,9 @@ export class Secrets {
       if (entry.of !== undefined) {
         return pulumi.secret(this.publicKey(pairOf(name, entry.of)));
       }
-      const override = this.inputs.overrides[name];
+      const override = this.inputs.overrides[withoutOther(name)];
       if (override && entry.given) return override.apply(QUOTED[entry.given]);
-      return override ?? this.derive(name, (key) => deriveText(key, entry));
+      return override ?? this.derive(name, (seeds) => derive(this.cloud, seeds, name, entry));
     });
   }
 
@@ -79,15 +78,15 @@ export class Secrets {
     const pinned = host?.ssh.hostKey;
     if (pinned !== undefined) return pulumi.secret(pinned);
     return remember(this.values, `${name} public`, () =>
-      this.derive(name, (key) => sshKeyPair(key).publicKey),
+      this.derive(name, (seeds) => plainPublicKey(this.cloud, seeds, name)),
     );
   }
 
-  /** Every secret of this cloud by name, sorted. */
+  /** Every secret of this cloud by name, sorted, without certificates. */
   names(): readonly string[] {
     const keys = [...fernetRepository(this.cloud), ...credentialRepository(this.cloud)];
     return Object.entries(secretCatalogue)
-      .filter(([, { given, per }]) => per !== "rotation" && !given)
+      .filter(([, { given, kind, per }]) => per !== "rotation" && !given && kind !== "certificate")
       .flatMap(([name, { per }]) =>
         per === "host" ? this.members(name).map((host) => `${name}-${host.name}`) : [name],
       )
@@ -111,13 +110,13 @@ export class Secrets {
     return entry;
   }
 
-  private derive(name: string, derive: (key: DerivationKey) => string): pulumi.Output<string> {
-    const { stack } = this.cloud;
-    const { version } = this.ref(name);
+  private derive(name: string, from: (seeds: StackSecrets) => string): pulumi.Output<string> {
+    const which = seedOf(this.cloud, name);
+    const input = this.inputs[which];
     // Unknown without a seed: a preview shows the same plan, with values that come later.
-    return this.inputs.seed === undefined
+    return input === undefined
       ? pulumi.secret(pulumi.unknown as unknown as string)
-      : pulumi.secret(this.inputs.seed).apply((seed) => derive({ seed, stack, name, version }));
+      : pulumi.secret(input).apply((seed) => from({ [which]: seed }));
   }
 }
 
@@ -130,29 +129,33 @@ function pairOf(name: string, family: string): string {
 }
 
 /** One password or key in clear, for a command or a guard. */
-export function plainSecret(
-  { secretVersions, stack }: SecretsOf,
-  { secrets = {}, seed }: StackSecrets,
-  name: string,
-): string {
-  const [given, entry] = [secrets[name], secretCatalogue[name]!];
+export function plainSecret(cloud: SecretsOf, secrets: StackSecrets, name: string): string {
+  const given = secrets.secrets?.[name];
   if (given !== undefined) return given;
-  if (entry.given || seed === undefined)
+  const entry = findSecret(name, new Set(cloud.hosts.map((host) => host.name)))!;
+  if (entry.given)
     throw new Error(
-      `expected the secret ${name}, got none. Fix: ./cloud ${entry.given ? `config set secrets.${name}` : "up"}`,
+      `expected the secret ${name}, got none. Fix: ./cloud config set secrets.${name}`,
     );
-  return deriveText({ seed, stack, name, version: secretVersions[name] ?? 1 }, entry);
+  return derive(cloud, secrets, name, entry);
+}
+
+/** The public half of a derived key for SSH. */
+export function plainPublicKey(cloud: Versioned, secrets: StackSecrets, name: string): string {
+  return sshKeyPair(derivationKey(cloud, secrets, name)).publicKey;
 }
 
 /** Every secret of a cloud in clear, by name: for tools that log in without Pulumi, and tests that search for leaks. */
-export function plainSecrets(cloud: SecretsOf, seed: string): Map<string, string> {
+export function plainSecrets(cloud: SecretsOf, seed: string, nextSeed = seed): Map<string, string> {
   const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
   const hosts = new Set(cloud.hosts.map((host) => host.name));
   return new Map(
     secrets.names().flatMap((name) => {
       const entry = findSecret(name, hosts);
-      const key = { seed, stack: cloud.stack, ...secrets.ref(name) };
-      return entry && entry.of === undefined ? [[name, deriveText(key, entry)]] : [];
+
+      return entry && entry.of === undefined
+        ? [[name, derive(cloud, { nextSeed, seed }, name, entry)]]
+        : [];
     }),
   );
 }

@@ -1,3 +1,4 @@
+import { OTHER } from "../../components/config/secret-names";
 import type { Impact, Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
 import { MEMBER } from "../../components/hosts/members";
@@ -6,6 +7,7 @@ import { documentOf, nameOf, type Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
 import { ACCOUNT } from "../../components/openstack/registration";
 import { packageUpdates, restores } from "./operations";
+import { securitySteps } from "./security";
 
 /** What of a plan users or operators may notice, in the order in which it happens. Pure. */
 
@@ -51,6 +53,7 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
       ...rotations(change),
       ...packageUpdates(change, changes),
       ...restores(change, changes),
+      ...securitySteps(change),
     ].map((effect) => ({ effect, change })),
   );
   const depths = depthsOf(plan, new Set(found.map(({ change }) => change.urn)));
@@ -370,15 +373,19 @@ function rotations({ after, op, secrets }: Change): Effect[] {
   const gives =
     stage === "bootstrap" ||
     ["rabbitmq start", "pacemaker configure"].includes(`${service} ${stage}`);
-  return secrets
-    .filter(({ from, name, to }) => gives && from && to && name !== "corosync-authkey")
-    .map(({ name }) => ({
-      ...ROTATED,
-      what: `the secret ${name}`,
-      ...(service === "pacemaker"
-        ? { notice: "no host can be fenced until BMC and cluster agree", apiCallsMayFail: false }
-        : {}),
-    }));
+  return (
+    secrets
+      .filter(({ from, name, to }) => gives && from && to && name !== "corosync-authkey")
+      // Servers accept both.
+      .filter(({ name }) => !/^(other|tls)-/.test(name) && !after.secrets?.[OTHER + name])
+      .map(({ name }) => ({
+        ...ROTATED,
+        what: `the secret ${name}`,
+        ...(service === "pacemaker"
+          ? { notice: "no host can be fenced until BMC and cluster agree", apiCallsMayFail: false }
+          : {}),
+      }))
+  );
 }
 
 // ---- Order ------------------------------------------------------------------------------------------------------

@@ -1,10 +1,15 @@
 # shellcheck shell=bash
 # Requests to the cloud's APIs, and how recently the database has heard of a service's workers.
 
+TLS=/etc/ssl/openstack-ha
+# curl still finds the other CAs, and doesn't parse them all for each request.
+[[ ! -e $TLS/trust-controllers.pem ]] || export CURL_CA_BUNDLE=$TLS/trust-controllers.pem REQUESTS_CA_BUNDLE=/etc/ssl/certs
+
 # answers URL [HEADER]: it returns 200 within ten seconds. If not, print what it returned.
 answers() {
-  local code
-  code=$(curl --silent --max-time 10 --output /dev/null --write-out '%{http_code}' ${2:+--header "$2"} "$1") || true
+  local code identity=()
+  [[ $1 != https:* ]] || identity=(--cert "$TLS/controller-root.pem")
+  code=$(curl --silent --max-time 10 "${identity[@]}" --output /dev/null --write-out '%{http_code}' ${2:+--header "$2"} "$1") || true
   [[ $code == 200 ]] || {
     echo "$STEP_SERVICE on $STEP_HOST does not answer (HTTP ${code:-none} from $1)"
     return 1
@@ -31,11 +36,11 @@ leaves_one() {
   return 1
 }
 
-# service_account ACCOUNT IDENTITY: the environment in which OpenStack's own commands work as this service.
-service_account() {
-  export OS_AUTH_URL=$2 OS_IDENTITY_API_VERSION=3 OS_INTERFACE=internal OS_PASSWORD OS_PROJECT_DOMAIN_NAME=Default \
-    OS_PROJECT_NAME=service OS_USERNAME=$1 OS_USER_DOMAIN_NAME=Default
-  OS_PASSWORD=$(secret "$1")
+# admin_account IDENTITY: the environment in which OpenStack's own commands work as the administrator.
+admin_account() {
+  export OS_AUTH_URL=$1 OS_IDENTITY_API_VERSION=3 OS_INTERFACE=internal OS_PASSWORD OS_PROJECT_DOMAIN_NAME=Default \
+    OS_PROJECT_NAME=admin OS_USERNAME=admin OS_USER_DOMAIN_NAME=Default
+  OS_PASSWORD=$(secret keystone-admin)
 }
 
 # keystone_token IDENTITY USER SECRET PROJECT: a token for `api`, in a file, so that it is in no process list.
@@ -56,6 +61,15 @@ keystone_token() {
 
 # api URL [OPTION...]: the answer, with the token of keystone_token.
 api() { curl --silent --fail --max-time 20 --config "$STEP_DIR/token" "${@:2}" "$1"; }
+
+# never_locked_out IDENTITY QUERY: for the user that the query finds. Otherwise anyone could stop the cloud with wrong passwords.
+never_locked_out() {
+  local id
+  id=$(api "$1/users?$2" | jq -r '.users[] | select(.options.ignore_lockout_failure_attempts | not).id') ||
+    fail "expected Keystone to list its users, got an error. Fix: see ./cloud status"
+  [[ -z $id ]] || change "no lockout for ${2%%&*}" wait_for 60 "Keystone to change the user $id" \
+    api "$1/users/$id" --request PATCH --json '{"user": {"options": {"ignore_lockout_failure_attempts": true}}}'
+}
 
 # seen_lately DATABASE QUERY NAME...: the query's rows (`name age`) have each NAME, no older than the time after which Nova and
 # Cinder take a worker for dead. If not, print which.

@@ -34,6 +34,9 @@ secret_file() {
 # secret NAME: its value, for a pipe or a here-document. Never pass it as an argument of a command: the process list shows it.
 secret() { cat "$(secret_file "$1")"; }
 
+# has_secret NAME: the step declares it. It has other-NAME only while the cloud moves to a new seed.
+has_secret() { [[ -e $STEP_DIR/secrets/$1 ]]; }
+
 # fail MESSAGE: end the step. The operator sees this one line: what was expected, what was found, how to fix it.
 fail() {
   printf '%s\n' "$*" >"$STEP_DIR/error"

@@ -42,12 +42,28 @@ ensure_database() {
     fi
   done
   for name in "$@"; do
-    can_log_in "$account" "$secret" "$name" || {
+    has_passwords "$account" "$secret" "$name" || {
       change "account $account" retry_transient_sql sql \
-        "CREATE USER IF NOT EXISTS '$account'@'%'; ALTER USER '$account'@'%' IDENTIFIED BY '$(secret "$secret")'; $grants"
+        "CREATE USER IF NOT EXISTS '$account'@'%'; ALTER USER '$account'@'%' IDENTIFIED $(passwords "$secret"); $grants"
       return
     }
   done
+}
+
+# passwords SECRET: while the cloud moves to a new seed, an account has two.
+passwords() {
+  local by="mysql_native_password USING PASSWORD"
+  if has_secret "other-$1"; then echo "VIA $by('$(secret "$1")') OR $by('$(secret "other-$1")')"; else echo "BY '$(secret "$1")'"; fi
+}
+
+# has_passwords ACCOUNT SECRET DATABASE: those, and no other.
+has_passwords() {
+  can_log_in "$@" || return 1
+  if has_secret "other-$2"; then
+    can_log_in "$1" "other-$2" "$3"
+  else
+    [[ $(sql "SHOW CREATE USER '$1'@'%'") != *" OR "* ]]
+  fi
 }
 
 can_log_in() {

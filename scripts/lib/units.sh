@@ -143,6 +143,14 @@ units_started() {
 
 is_edited() { [[ $(systemctl show --property NeedDaemonReload --value "$1") != no ]]; }
 
+# Another step may have reloaded systemd since.
+has_newer_drop_in() {
+  local folder=/etc/systemd/system/$1.d since
+  [[ -d $folder ]] || return 1
+  since=$(systemctl show --timestamp=unix --property ExecMainStartTimestamp --value "$1")
+  (($(stat -c %Y "$folder") > ${since#@}))
+}
+
 # reload_units UNIT...: systemd reads its files again if one of these units was edited.
 reload_units() {
   local unit
@@ -166,7 +174,7 @@ restart_units() {
     ini=$(uwsgi_ini "$unit" "$@")
     if [[ -z $ini ]]; then
       restart+=("$unit")
-    elif is_edited "$unit"; then
+    elif is_edited "$unit" || has_newer_drop_in "$unit"; then
       restart+=("$unit") drain+=("$unit")
     elif is_noted "$unit.uwsgi" "$(fingerprint "$ini")"; then
       reload+=("$unit")

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { socketsOf } from "../security/support/sockets";
 import {
   type Lab,
   openLab,
@@ -179,6 +180,16 @@ test.serial(
     t.true((await printed("dashboard")).includes(`password  ${lab.outputs.adminPassword}\n`));
     await printed("run node --require tsx/cjs test/cloud/dashboard.ts web");
     t.log(path.relative(ROOT, path.join(cloudFolder(STACK), "horizon.png")));
+  },
+);
+
+test.serial(
+  "each socket is on loopback, in the list of clear ones, or refuses a stranger",
+  async (t) => {
+    t.timeout(10 * 60_000);
+    t.is(lab.cloud.security.tls, "required");
+    for (const host of lab.cloud.hosts)
+      t.deepEqual((await socketsOf(lab, host)).wrong, [], host.name);
   },
 );
 

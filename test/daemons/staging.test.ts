@@ -7,12 +7,12 @@ test("Glance's staging folder has a limit, and keeps its files until it can get 
   t.teardown(() => {
     image.close();
   });
-  image.must("install /dev/stdin /tmp/staging", scriptFile("glance/staging.sh"));
+  image.must("cat >/tmp/staging; chmod +x /tmp/staging", scriptFile("lib/bounded.sh"));
   // As on a host that is no container.
   image.must("ln -s /bin/false /usr/local/bin/systemd-detect-virt && mount -t sysfs sysfs /sys");
   const folder = "/var/lib/glance/limited";
   const fits = (limit: number, size: string): boolean => {
-    image.must(`/tmp/staging ${folder} ${limit}`);
+    image.must(`/tmp/staging ${folder} ${limit} glance`);
     return image.run(`runuser -u glance -- fallocate -l ${size} ${folder}/image`).status === 0;
   };
   t.true(fits(1, "900M"));

@@ -25,7 +25,7 @@ async function installed(t: ExecutionContext) {
   });
   site.write("package.json", JSON.stringify({ dependencies: { "openstack-ha": tarball } }));
   await site.run(
-    `mkdir -p node_modules/{openstack-ha,@pulumi}; tar -xf ${tarball} -C node_modules/openstack-ha --strip-components 1`,
+    `mkdir -p node_modules/{openstack-ha,@noble,@peculiar,@pulumi}; tar -xf ${tarball} -C node_modules/openstack-ha --strip-components 1`,
   );
   for (const name of [
     "@types",

@@ -1,4 +1,6 @@
 import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { readScript, RUNNER } from "../../components/core/document";
@@ -160,6 +162,33 @@ for (const [host, bmc] of [
     t.regex((await ctl1.fence(host, "status")).stdout, /Status: ON/);
   });
 }
+
+test.serial(
+  "redfish: with inventory.bmc.authority, only a BMC with that certificate is asked",
+  async (t) => {
+    const authority = ".cloud/bmc-test.pem";
+    const request =
+      "req -x509 -newkey ed25519 -nodes -subj /CN=bmc -addext subjectAltName=IP:127.0.0.1 -keyout -";
+    const pairs = [1, 2].map(() =>
+      execFileSync("openssl", request.split(" "), { encoding: "utf8", stdio: "pipe" }),
+    );
+    mkdirSync(".cloud", { recursive: true });
+    writeFileSync(authority, new X509Certificate(pairs[0]!).toString());
+    const plan = await planned("Pulumi.production.example.yaml", {
+      "hosts[2].bmc": { address: "127.0.0.1", port: 8443, protocol: "redfish" },
+      "inventory.bmc.authority": authority,
+      secrets: { "pacemaker-bmc": "Bmc-of-all-12345" },
+    });
+    rmSync(authority);
+    for (const [i, expected] of [/Status: ON/, /CERTIFICATE_VERIFY_FAILED/].entries()) {
+      const [ctl1, r] = [await Controller.of(t, plan), room(t)];
+      r.write("tls.pem", pairs[i]!);
+      ctl1.image.beside(...BMC, r.root, "redfish", "8443");
+      await ctl1.listens(8443);
+      t.regex((await ctl1.fence("ctl3", "status")).stdout, expected);
+    }
+  },
+);
 
 test("redfish: a refused power command is an error", async (t) => {
   const [ctl1] = await redfish(t);

@@ -87,7 +87,7 @@ test.serial("images: that server mounts a share, and doesn't reach the database"
   );
   const mounted = (work: string): Promise<string> =>
     ssh(
-      `sudo sh -ec 'mount -t ceph ${location} /mnt -o name=${client},secret=${key}; ${work}; umount /mnt'`,
+      `sudo sh -ec 'mount -t ceph ${location.replaceAll(":6789", ":3300")} /mnt -o name=${client},secret=${key},ms_mode=secure; ${work}; umount /mnt'`,
     );
   await mounted("echo kept >/mnt/note");
   t.is(await mounted("cat /mnt/note"), "kept\n");

@@ -1,5 +1,6 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
+import { requiresTls } from "../../components/security/stages";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { alone, clouds } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
@@ -9,10 +10,11 @@ import { filesOf } from "./support/rendered";
 
 for (const { name, options, stack } of clouds) {
   test.serial(`${name}: a cluster knows all its members, and its smaller part stops`, async (t) => {
-    const controllers = hostsWith(parsedCloud(options, stack), "controller");
+    const cloud = parsedCloud(options, stack);
+    const [controllers, tls] = [hostsWith(cloud, "controller"), requiresTls(cloud)];
     const addresses = controllers.map((host) => host.addresses.management);
     const servers = (port: number): string =>
-      addresses.map((each) => `tcp:${each}:${port}`).join(",");
+      addresses.map((each) => (tls ? `ssl:${each}:1${port}` : `tcp:${each}:${port}`)).join(",");
     const files = filesOf(await planOf(options, { stack }));
     for (const host of controllers) {
       const own = host.addresses.management;
@@ -28,9 +30,9 @@ for (const { name, options, stack } of clouds) {
           ...controllers.map((each, i) => `config.nodes.${i + 1} = rabbit@${each.name}\n`),
           "\ncluster_partition_handling = autoheal\n",
           "\ndefault_queue_type = quorum\n",
-          `\nlisteners.tcp.1 = ${own}:5672\n`,
+          tls ? `\nlisteners.ssl.1 = ${own}:5671\n` : `\nlisteners.tcp.1 = ${own}:5672\n`,
         ],
-        "/etc/memcached.conf": [`\n-l ${own}\n`],
+        "/etc/memcached.conf": [`\n-l ${tls ? "127.0.0.1" : own}\n`],
         "/etc/default/ovn-central": [
           `--ovn-northd-nb-db=${servers(6641)} `,
           `--ovn-northd-sb-db=${servers(6642)}`,

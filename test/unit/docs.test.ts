@@ -1,10 +1,16 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import type { Service } from "../../components/core/service";
+import { PROXIED, type Service } from "../../components/core/service";
 import { alertsOf } from "../../components/operations/prometheus/rules";
 import { SERVICES } from "../../components/services";
-import { reasonsTable, restartsTable, servicesTable, withSections } from "../../tools/architecture";
+import {
+  protectionTables,
+  reasonsTable,
+  restartsTable,
+  servicesTable,
+  withSections,
+} from "../../tools/architecture";
 import { stackFileSchema } from "../../tools/config-schema";
 import { program } from "../../cli/program";
 import { jsonSchema } from "../../components/config/schema";
@@ -27,6 +33,7 @@ const documents = [
   "README.md",
   "CONTRIBUTING.md",
   "CHANGELOG.md",
+  "SECURITY.md",
   ...fs
     .readdirSync(path.join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".md"))
@@ -57,6 +64,10 @@ test.serial("docs/order.md has the order of the plan, and what each file restart
   const file = "docs/order.md";
   const order = orderTable(await planOf(readStackFile("Pulumi.dev.yaml")));
   isCurrent(t, file, withSections(read(file), { order, restarts: restartsTable(SERVICES) }));
+});
+
+test("SECURITY.md lists the ports with their protection", (t) => {
+  isCurrent(t, "SECURITY.md", withSections(read("SECURITY.md"), protectionTables(SERVICES)));
 });
 
 test("the index of decisions lists them all", (t) => {
@@ -113,8 +124,8 @@ test("a table has a row for each service, and cells that are no Markdown of thei
     roles: ["controller", "network"],
     why: "this | that",
     ports: [
-      { port: 80, protocol: "tcp", purpose: "web" },
-      { port: 81, protocol: "udp", purpose: "other" },
+      { port: 80, protocol: "tcp", purpose: "web", protection: PROXIED },
+      { port: 81, protocol: "udp", purpose: "other", protection: PROXIED },
     ],
     frontends: [{ name: "one", port: 80, vips: ["internal", "public"], mode: "http", check: "/" }],
   };

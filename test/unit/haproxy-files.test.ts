@@ -1,5 +1,6 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
+import { requiresTls } from "../../components/security/stages";
 import { SERVICES, servicesIn } from "../../components/services";
 import { planExamples, texts } from "./support/examples";
 
@@ -7,7 +8,7 @@ import { planExamples, texts } from "./support/examples";
 
 test.before(planExamples);
 
-test("an API listens where HAProxy asks it: on the management address, at the port of the catalogue", (t) => {
+test("an API listens where HAProxy asks it: on loopback or the management address, at the port of the catalogue", (t) => {
   const listeners = texts(/\.service\.d\/openstack-ha\.conf$/).flatMap((file) =>
     [...file.content.matchAll(/--http-socket (\S+):(\d+)/g)].map(([, address, port]) => ({
       ...file,
@@ -17,7 +18,12 @@ test("an API listens where HAProxy asks it: on the management address, at the po
   );
   t.true(new Set(listeners.map(({ port }) => port)).size >= 6);
   for (const { cloud, host, step, address, port } of listeners) {
-    t.is(address, cloud.hosts.find(({ name }) => name === host)!.addresses.management);
+    t.is(
+      address,
+      requiresTls(cloud)
+        ? "127.0.0.1"
+        : cloud.hosts.find(({ name }) => name === host)!.addresses.management,
+    );
     const entry = SERVICES.find(({ name }) => `${name}-configure` === step)!;
     t.true(
       entry.ports.some((each) => each.port === port),
@@ -40,7 +46,8 @@ function haproxySections(content: string): Map<string, string[]> {
 test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as often as it has to", (t) => {
   const files = texts(/haproxy\.cfg$/);
   t.true(files.length >= 11);
-  for (const { cloud, content } of files) {
+  for (const { cloud, content, host: here } of files) {
+    const tls = requiresTls(cloud);
     const sections = haproxySections(content);
     const { haproxy, timeFactor, vips } = cloud;
     const controllers = hostsWith(cloud, "controller");
@@ -80,12 +87,18 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
       // A service behind believes what this header says.
       t.is(
         has("http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]"),
-        cloud.tls !== undefined && offered.includes("public"),
+        (tls && mode === "http") || (cloud.tls !== undefined && offered.includes("public")),
         name,
       );
       const said = [
         (["internal", "public"] as const)
-          .filter((vip) => has(vip === "public" ? bound : `bind ${vips.internal}:${port}`))
+          .filter((vip) =>
+            has(
+              vip === "public"
+                ? bound
+                : `bind ${vips.internal}:${port}${tls && mode === "http" ? " ssl crt /etc/haproxy/certs/internal.pem alpn http/1.1" : ""}`,
+            ),
+          )
           .join(" "),
         ...(observed ? ["observed"] : []),
         ...(costly ? ["costly"] : []),
@@ -146,7 +159,9 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
         controllers.map(({ name: server, addresses }) =>
           name === "mariadb"
             ? `${server} unix@/run/haproxy/mariadb-${server}.sock check`
-            : `${server} ${addresses.management}:${port} check`,
+            : tls && server !== here
+              ? `${server} ${addresses.management}:${port + 10000} ssl`
+              : `${server} ${tls ? "127.0.0.1" : addresses.management}:${port} check`,
         ),
       );
       t.is(

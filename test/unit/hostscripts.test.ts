@@ -196,6 +196,7 @@ function broker(t: ExecutionContext, data: boolean, others = ["ctl1", "ctl3"]): 
 *export_definitions*) cat ${r.at("host/definitions")} ;;
 *clear_policy*) echo "Parameter does not exist" >&2; exit 70 ;;
 *list_policies*) cat ${r.at("host/policies")} ;;
+*list_vhosts*) echo / ;;
 *list_queues*) cat ${r.at("host/queues")} ;;
 esac
 `,
@@ -225,11 +226,17 @@ const prepare = (r: Room, others = ["ctl1", "ctl3"]): SpawnSyncReturns<string> =
 function brokerStep(r: Room): unknown {
   const script = readScript("rabbitmq/start.sh")
     .replace(/^units_running .*$/m, `change "started" touch ${r.at("host/started")}`)
-    .replace(/^account_works \|\|.*$/m, "");
+    .replace(/^accounts_ready$/m, "");
   return step({
     step: { service: "rabbitmq", stage: "start", host: "ctl2" },
-    params: { members: ["ctl1", "ctl2", "ctl3"], files: [], rejoin: r.at("bin/rejoin") },
-    script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${script}`,
+    params: {
+      members: ["ctl1", "ctl2", "ctl3"],
+      agreed: [],
+      certificates: [],
+      files: [],
+      rejoin: r.at("bin/rejoin"),
+    },
+    script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${readScript("rabbitmq/accounts.sh")}\n${script}`,
   });
 }
 
@@ -774,7 +781,7 @@ test("a RabbitMQ node restarts while the others have the majority of the cluster
     const nodes = (names: readonly string[]): string[] => names.map((name) => `rabbit@${name}`);
     const status = { disk_nodes: nodes(members.slice(0, known)), running_nodes: nodes(running) };
     r.write("host/status", JSON.stringify(status));
-    return restarts(r, "rabbitmq", { members });
+    return restarts(r, "rabbitmq", { agreed: [], members });
   };
   t.regex(await may(1, "ctl1"), /^unchanged/);
   t.regex(await may(3, "ctl1", "ctl2", "ctl3"), /^unchanged/);

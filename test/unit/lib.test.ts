@@ -1087,7 +1087,7 @@ serial(
     t.deepEqual(said(await r.apply(DATABASES(r, names))), fine("unchanged"));
     t.is((await r.check(DATABASES(r, names))).status, 0);
     t.notRegex(r.read("host/arguments"), /p4ss/);
-    t.is(r.read("host/sql").match(/CREATE USER/g)!.length, 1);
+    t.is(r.read("host/sql").match(/CREATE USER IF/g)!.length, 1);
     t.deepEqual(fs.readdirSync(r.at("cib")), [], "the lock is given back");
   },
 );

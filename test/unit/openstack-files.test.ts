@@ -1,5 +1,6 @@
 import test from "ava";
 import { type Cloud, hostsWith } from "../../components/config";
+import { requiresTls } from "../../components/security/stages";
 import { clouds, development, five } from "./support/clouds";
 import { cloudOf, option, planExamples, plans, texts } from "./support/examples";
 import { stepsOf } from "./support/plan";
@@ -39,13 +40,15 @@ test("each client of RabbitMQ asks for quorum queues and streams, and knows ever
     t.true(Number(option(file, "oslo_messaging_rabbit", "rabbit_qos_prefetch_count")) > 0, label);
     // Classic mirrored queues, which RabbitMQ 4 does not have.
     t.false(file.content.includes("rabbit_ha_queues"), label);
+    const service = file.step.split("-")[0]!;
+    const [login, port, vhost] = requiresTls(file.cloud)
+      ? [`${service}-2:\${secret:${service}-bus}`, 5671, service.replace("nova", "")]
+      : ["openstack:${secret:rabbitmq-openstack}", 5672, ""];
     t.is(
       option(file, "DEFAULT", "transport_url"),
       `rabbit://${hostsWith(file.cloud, "controller")
-        .map(
-          ({ addresses }) => `openstack:\${secret:rabbitmq-openstack}@${addresses.management}:5672`,
-        )
-        .join(",")}/`,
+        .map(({ addresses }) => `${login}@${addresses.management}:${port}`)
+        .join(",")}/${vhost}`,
       label,
     );
   }
@@ -107,7 +110,11 @@ test("what checks tokens asks the internal API, and takes what a service says fo
     const { cloud, host, step } = file;
     const service = step.replace("-configure", "");
     const of = (name: string): string | undefined => option(file, "keystone_authtoken", name);
-    t.is(of("auth_url"), `http://${cloud.vips.internal}:5000/v3`, host);
+    t.is(
+      of("auth_url"),
+      `http${requiresTls(cloud) ? "s" : ""}://${cloud.vips.internal}:5000/v3`,
+      host,
+    );
     t.is(of("www_authenticate_uri"), `${publicOf(cloud)}:5000/v3`, host);
     t.is(of("username"), service);
     t.is(of("password"), `\${secret:${service}}`);

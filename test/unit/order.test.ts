@@ -166,7 +166,7 @@ test("a service starts when its account and its endpoints are registered, and th
           for (const each of [
             `registration-endpoint-${account}-internal`,
             `registration-endpoint-${account}-public`,
-            `registration-role-${account}-admin`,
+            ...(["cinder", "nova"].includes(account) ? [`registration-role-${account}-admin`] : []),
             `registration-role-${account}-service`,
           ]) {
             t.true(before(plan, each, `${service}-start-${host}`), `${each} before ${service}`);

@@ -22,7 +22,10 @@ const broken = (plan: Judged): string[] => violations(plan).map(({ rule }) => ru
 let dev: Judged;
 
 test.before(async () => {
-  dev = await judged(development.options, development.stack);
+  dev = await judged(
+    { ...development.options, security: five.options.security },
+    development.stack,
+  );
 });
 
 test.serial("the example stacks keep all rules", async (t) => {
@@ -39,7 +42,7 @@ test.serial("the example stacks keep all rules", async (t) => {
   ] as const) {
     t.deepEqual(
       broken(await judged(options, stack)),
-      stack === "libvirt" ? ["tls-for-keystone-alone"] : [],
+      stack === "libvirt" ? ["tls-for-keystone-alone", "tls-between-hosts"] : [],
       stack,
     );
   }
@@ -76,6 +79,12 @@ function selfSigned(days: number): string {
   return openssl(["req", "-x509", "-subj", "/CN=10.77.3.10", "-days", String(days)], key);
 }
 
+function endingIn(days: number, tls = "required"): Judged {
+  const plan = withCertificate(selfSigned(90));
+  const params = { certificates_end: new Date(Date.now() + days * 86_400_000).toISOString(), tls };
+  return { ...plan, documents: [{ ...dev.documents[0]!, params }, ...plan.documents] };
+}
+
 const expired = readFileSync(path.join(__dirname, "../fixtures/tls/expired.pem"), "utf8");
 
 const BROKEN: Readonly<Record<string, () => Judged>> = {
@@ -88,6 +97,9 @@ const BROKEN: Readonly<Record<string, () => Judged>> = {
   "monitors-spread copies-spread gateways-spread": () => together("ctl1", "ctl2", "ctl3"),
   "tls-outside-the-lab": () => ({ ...dev, lab: false }),
   "tls-for-keystone-alone": () => ({ ...dev, lab: false, hosts: dev.hosts.slice(0, 3) }),
+  "tls-between-hosts": () => endingIn(31, "used"),
+  "host-certificates-in-date": () => endingIn(-1),
+  "host-certificates-last": () => endingIn(29),
   "certificate-in-date": () => withCertificate(expired),
   "certificate-lasts": () => withCertificate(selfSigned(10)),
   "passphrase-outside-the-lab": () => ({

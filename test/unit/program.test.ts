@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import test from "ava";
 import fc from "fast-check";
+import { requiresTls } from "../../components/security/stages";
 import { hostsRunning, SERVICES, servicesIn } from "../../components/services";
 import { optionalServices, rotatableNames } from "../../components/config/secret-names";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
@@ -236,15 +237,20 @@ test("accounts, their roles and the endpoints are those of the catalogue", (t) =
       t.is(inputs(`registration-service-${api}`).type, endpoint.type);
       t.is(inputs(`registration-user-${name}`).name, name);
       // As the host answered, by the mocks.
-      t.is(inputs(`registration-role-${name}-admin`).roleId, "a1");
+      if (!requiresTls(cloud)) t.is(inputs(`registration-role-${name}-admin`).roleId, "a1");
       t.is(inputs(`registration-role-${name}-service`).roleId, "5e");
-      t.is(inputs(`registration-role-${name}-admin`).projectId, "registration-project-service-id");
+      t.is(
+        inputs(`registration-role-${name}-service`).projectId,
+        "registration-project-service-id",
+      );
       for (const vip of ["internal", "public"] as const) {
         const made = inputs(`registration-endpoint-${api}-${vip}`);
         t.is(made.interface, vip);
         t.is(made.endpointRegion, cloud.region);
         const base =
-          vip === "public" && cloud.tls ? `https://${cloud.tls.name}` : `http://${cloud.vips[vip]}`;
+          vip === "public" && cloud.tls
+            ? `https://${cloud.tls.name}`
+            : `http${vip === "internal" && requiresTls(cloud) ? "s" : ""}://${cloud.vips[vip]}`;
         t.true((made.url as string).startsWith(`${base}:`), name);
         t.true((made.url as string).endsWith(endpoint.path ?? ""), name);
       }
@@ -565,6 +571,7 @@ const WITHOUT_EFFECT = [
   "networks.external.vlan",
   "hosts[1].failureDomain",
   "secretVersions.libvirt-fence",
+  "tls.acme.email",
   "secretVersions.openid-cookies",
   "fencing.watchdogDevice",
   "fencing.watchdogSeconds",
@@ -617,6 +624,14 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
   time: ["time.enabled", true],
   updates: ["updates.snapshot", "20261201T080000Z"],
   "tls-public": TLS,
+  "acme-account": ["tls", five.options.tls],
+  "tls.acme.email": TLS,
+  ...Object.fromEntries(
+    ["security", "cinder-bus", "neutron-bus", "nova-bus", "nova-compute"].map((name) => [
+      name,
+      ["security.tls", "used"] as const,
+    ]),
+  ),
   "tls.authority": TLS,
   "tls.certificate": TLS,
   "tls.name": TLS,

@@ -5,6 +5,7 @@ import test from "ava";
 import { LAB_DEFAULTS } from "../../components/config/lab-defaults";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { findSecret } from "../../components/config/secret-names";
+import { requiresTls } from "../../components/security/stages";
 import { SERVICES } from "../../components/services";
 import { ini, lines, uuidFor } from "../../components/core/render";
 import { sortedJson } from "../../components/core/step";
@@ -39,7 +40,7 @@ for (const { name } of clouds) {
   test(`${name}: files end with a newline, and have no trailing space and no undefined value`, (t) => {
     for (const { path: file, host, content } of filesOf(plans.get(name)!)) {
       // A key file is its secret and nothing else.
-      if (/^\$\{secret:[a-z0-9-]+\}$/.test(content)) continue;
+      if (/^(\$\{secret:[a-z0-9-]+\})+$/.test(content)) continue;
       t.true(content.endsWith("\n"), `${host}:${file}`);
       t.false(/[ \t]$/m.test(content), `${host}:${file} has a trailing space`);
       t.notRegex(content, /undefined|\bNaN\b|\[object /, `${host}:${file}`);
@@ -49,7 +50,7 @@ for (const { name } of clouds) {
   test(`${name}: no file that names a secret can be read by everyone`, (t) => {
     const on = hostsOf(plans.get(name)!);
     for (const { path: file, host, content, mode = "0644" } of filesOf(plans.get(name)!)) {
-      const kinds = [...content.matchAll(/\$\{secret:([^}]*)\}/g)].map(
+      const kinds = [...content.matchAll(/\$\{secret:(?!tls-authority-)([^}]*)\}/g)].map(
         ([, secret]) => findSecret(secret!, new Set(on))?.kind,
       );
       t.false(kinds.includes(undefined), `${host}:${file}`);
@@ -74,7 +75,10 @@ test("the cloud of five sets every option there is, and none to its default", (t
     [
       "backend",
       "highAvailability",
+      "tls.acme.directory",
+      "tls.acme.dns",
       "fencing.method",
+      "ceph.encrypt",
       "instanceHa.enabled",
       // These exclude what it sets.
       "logs.tls",
@@ -83,7 +87,10 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "backup.restore.id",
       "backup.restore.rebuild",
       "monitoring.prometheus",
+      "security.authority",
+      "security.rotation",
       "seed",
+      "nextSeed",
       "sshPrivateKey",
       "tlsPrivateKey",
       "secrets",
@@ -170,13 +177,15 @@ test("a service's own check asks what HAProxy asks", (t) => {
       if (stage !== "start" || ["keystone", "mariadb", "prometheus"].includes(service)) continue;
       const { url, urls } = (document.params ?? {}) as { url?: string; urls?: string[] };
       const { frontends = [] } = SERVICES.find((entry) => entry.name === service)!;
-      const { management } = cloudOf(clouds.find((each) => each.name === name)!).hosts.find(
-        (each) => each.name === host,
-      )!.addresses;
+      const cloud = cloudOf(clouds.find((each) => each.name === name)!);
+      const { management } = cloud.hosts.find((each) => each.name === host)!.addresses;
       if (frontends.length === 0) continue;
       t.deepEqual(
         urls ?? [url],
-        frontends.map(({ port, check }) => `http://${management}:${port}${check}`),
+        frontends.map(
+          ({ port, check }) =>
+            `http://${requiresTls(cloud) ? "127.0.0.1" : management}:${port}${check}`,
+        ),
         `${service} on ${host}`,
       );
     }
@@ -193,7 +202,8 @@ test("a unit is started again for each file that its configure step writes", (t)
     for (const { document } of steps) {
       const { service, stage, host } = document.step;
       const { files } = (document.params ?? {}) as { files?: string[] };
-      if (stage !== "start" || files === undefined) continue;
+      // An HAProxy reloads, and never restarts.
+      if (stage !== "start" || files === undefined || service.endsWith("proxy")) continue;
       const configure = steps.find(
         ({ document: { step } }) =>
           step.service === service && step.stage === "configure" && step.host === host,
@@ -202,7 +212,7 @@ test("a unit is started again for each file that its configure step writes", (t)
         // Horizon restarts for the panels of other services too.
         files
           .filter((file) => !file.includes("/local/enabled/"))
-          .filter((file) => file !== shared[service])
+          .filter((file) => file !== shared[service] && !file.startsWith("/etc/ssl/"))
           .sort(),
         Object.keys(configure.document.files ?? {})
           // Keystone reads its keys as it goes, ssh the keys of other hosts, instance-ha its hosts, and libvirt-guests its files when the
@@ -212,6 +222,11 @@ test("a unit is started again for each file that its configure step writes", (t)
               !/\/credential-keys\/|\/ssh_known_hosts$|\/instance-ha\.json$|\/libvirt-guests|-rejoin\.sh$/.test(
                 file,
               ),
+          )
+          // Certificates and limits are loaded without a restart.
+          .filter(
+            (file) =>
+              !/^\/etc\/(ssl|pki)\/|\/between-nodes|-tls\.yml$|-connections\.conf$/.test(file),
           )
           // Each run of a job reads its files, as each visit does those of the overview.
           .filter(

@@ -398,6 +398,7 @@ test.serial(
         services: ["heat"],
         tls: five.options.tls,
         logs: five.options.logs,
+        security: five.options.security,
         monitoring: five.options.monitoring,
         time: five.options.time,
         ldap: { urls: ["ldaps://example.org"], users: "dc=org", authority },
@@ -491,7 +492,7 @@ test("broken rules stand in the report, mandatory ones first", (t) => {
   const text = report({ steps: [] }, { ...STACK, violations: violations({ ...judged, hosts }) });
   t.regex(text, /^## `dev`: `up` refuses this change\n\n\*\*`tls-outside-the-lab`\*\*\.\n/);
   t.regex(text, /\*\*`up` refuses this plan\*\*: it breaks 1 mandatory rule\./);
-  t.regex(text, /\n- \*\*mandatory\*\* `tls-outside-the-lab`: .*\n- advisory `passphrase-/);
+  t.regex(text, /\n- \*\*mandatory\*\* `tls-outside-the-lab`: .*\n- advisory `tls-between-hosts`/);
   t.regex(report({ steps: [] }, { ...STACK, violations: [] }), /follows all rules/);
 });
 

@@ -1,5 +1,6 @@
 import test from "ava";
 import { plainSecrets, sshKeyPair } from "../../components/secrets";
+import { requiresTls } from "../../components/security/stages";
 import { SERVICES, servicesIn, servicesOf } from "../../components/services";
 import { project, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five, type SnapshotCloud } from "./support/clouds";
@@ -118,11 +119,16 @@ test("the resources of the registration are those of the catalogue", (t) => {
       [
         "registration-project-service",
         "registration-provider",
+        ...(requiresTls(cloud)
+          ? ["registration-role-nova-compute-service", "registration-user-nova-compute"]
+          : []),
         ...new Set(
           registered.flatMap(({ api, name }) => [
             `registration-endpoint-${api}-internal`,
             `registration-endpoint-${api}-public`,
-            `registration-role-${name}-admin`,
+            ...(requiresTls(cloud) && !/cinder|designate|nova|object|octavia/.test(name)
+              ? []
+              : [`registration-role-${name}-admin`]),
             `registration-role-${name}-service`,
             `registration-service-${api}`,
             `registration-user-${name}`,

@@ -20,3 +20,4 @@ config:
       compute: { vcpus: 2, memoryMiB: 2048 }
       network: { memoryMiB: 512 }
       storage: { memoryMiB: 1024 }
+  openstack-ha:ceph: { encrypt: true }

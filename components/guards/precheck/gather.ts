@@ -186,12 +186,15 @@ function ipmiCommand(cloud: Cloud, { address, cipher, port, user }: Bmc): string
 }
 
 /** The last of its systems, which is the one that fence_redfish switches. */
-function redfishCommand(cloud: Cloud, { address, port, user }: Bmc): string {
+function redfishCommand(cloud: Cloud, { address, authority, port, user }: Bmc): string {
   return [
     `read -r password`,
+    ...(authority
+      ? [`ca=$(mktemp); trap 'rm "$ca"' EXIT; printf %s ${quoted(authority)} >"$ca"`]
+      : []),
     // In a file of curl's, both are special.
     `password=$(printf %s "$password" | sed 's/["\\\\]/\\\\&/g')`,
-    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user)} "$password" | curl -fsSk -m ${answerSeconds(cloud)} -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
+    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user.replace(/["\\]/g, "\\$&"))} "$password" | curl -fsS${authority ? ' --cacert "$ca"' : "k"} -m ${answerSeconds(cloud)} -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
     `systems=$(ask /redfish/v1/Systems) || { echo "$systems"; exit 0; }`,
     `ask "$(printf %s "$systems" | grep -o '/redfish/v1/Systems/[^"]*' | tail -n 1)"; exit 0`,
   ].join("\n");

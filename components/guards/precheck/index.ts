@@ -6,7 +6,7 @@ import {
   type StackSecrets,
 } from "../../config";
 import { placeOf } from "../../config/errors";
-import { plainSecrets, sshKeyPair } from "../../secrets";
+import { plainPublicKey, plainSecrets } from "../../secrets";
 import { type Access, gather } from "./gather";
 import { type Finding, judge, type KeyOf } from "./judge";
 import { columns, plural } from "../../core/text";
@@ -37,17 +37,16 @@ export async function precheck(
  *
  * @throws Error where a key is set, whose owner has its public half; standard output goes into authorized_keys.
  */
-export function publicKey(cloud: Cloud, { seed, sshPrivateKey }: StackSecrets): string {
-  const { backend, secretVersions, stack } = cloud;
+export function publicKey(cloud: Cloud, secrets: StackSecrets): string {
+  const { backend, stack } = cloud;
   const name = backend === "libvirt" ? "libvirt-fence" : "ssh-deployer";
-  if (name === "ssh-deployer" && sshPrivateKey !== undefined)
+  if (name === "ssh-deployer" && secrets.sshPrivateKey !== undefined)
     throw new Error("sshPrivateKey is set: its public half is `ssh-keygen -y -f FILE`");
-  const pair = sshKeyPair({ seed: seed!, stack, name, version: secretVersions[name] ?? 1 });
-  return `${pair.publicKey} openstack-ha ${stack}`;
+  return `${plainPublicKey(cloud, secrets, name)} openstack-ha ${stack}`;
 }
 
-function access(cloud: Cloud, { seed, sshPrivateKey, secrets }: StackSecrets): Access {
-  const derived = plainSecrets(cloud, seed!);
+function access(cloud: Cloud, { nextSeed, seed, sshPrivateKey, secrets }: StackSecrets): Access {
+  const derived = plainSecrets(cloud, seed!, nextSeed);
   return {
     // What is set by hand goes before what is derived, as in components/secrets/index.ts.
     privateKey: sshPrivateKey ?? derived.get("ssh-deployer")!,

@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
+import { openPorts } from "../../security/ports";
 import { hasCompute, servicesOf, servicesIn } from "../../services";
 import { leastMemoryMiB } from "../../hosts/memory";
 import { uuidFor } from "../../core/render";
 import { portsNeeded, ownNetworks } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
-import { type Cloud, type HostConfig, type NicConfig, type PortName } from "../../config";
+import type { Cloud, HostConfig, NicConfig, PortName } from "../../config";
 import {
   type Disk,
   type Facts,
@@ -283,6 +284,8 @@ function judgeStorage(cloud: Cloud, { host, facts, deployed, at }: Known): void 
     if (twin !== undefined) {
       add(`${path} and ${twin} are one disk, ${disk.device}`, "list each disk once");
     }
+    // The step refuses one that its key does not open.
+    if (cloud.ceph.encrypt && disk.content.includes("crypto_LUKS")) return;
     if (i < disks.length) judgeDisk(disk, uuidFor(cloud, "ceph"), deployed, add);
     else if (disk.content.some((each) => each !== "ceph_bluestore"))
       add(`${path} is not empty: ${disk.content.join(", ")}`, "choose another");
@@ -428,8 +431,7 @@ function judgeListeners(cloud: Cloud, { host, facts, deployed, at }: Known): voi
   // Of a host that is part of this cloud, they are its own.
   if (deployed) return;
   for (const entry of servicesOf(cloud, host).filter(({ name }) => name !== "base")) {
-    for (const { listens, port, protocol, purpose } of entry.ports) {
-      if (listens === false) continue;
+    for (const { port, protocol, purpose } of openPorts(cloud, entry.ports)) {
       const taken = facts.listeners.find(
         (each) => each.port === port && each.protocol === protocol && !isLoopback(each.address),
       );

@@ -2,17 +2,30 @@ import * as path from "node:path";
 import { hasOneController } from "../../config/availability";
 import { timeoutsOf } from "../../config/timeouts";
 import type { Cloud, HostConfig } from "../../config";
-import { type Check, scriptFile } from "../../core/document";
+import { type Check, scriptFile, withParams } from "../../core/document";
 import { dropInPath, lines, MANAGED, secret, URGENT } from "../../core/render";
 import type { Frontend, Service, ServiceFiles, Target } from "../../core/service";
-import { hostUrl, vipUrl } from "../../core/url";
+import { hostUrl } from "../../core/url";
+import { tlsSecrets, TRUST_CONTROLLERS } from "../../security/identities";
+import { offersTls } from "../../security/stages";
 import { metricsFrontend, operations } from "./operations";
+import { section } from "./section";
+import {
+  apiServer,
+  binds,
+  certificateFiles,
+  INTERNAL_CERTIFICATE,
+  loginLimit,
+  PUBLIC_CERTIFICATE,
+  sorter,
+  tellOfTls,
+} from "./tls";
 
-/** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
-const CERTIFICATE = "/etc/haproxy/certs/public.pem";
-
-/** Its path sorts before haproxy.cfg too. */
+/** Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const AWAIT_WRITER = "/etc/haproxy/await-writer.lua";
+
+const FILES = ["/etc/haproxy/haproxy.cfg", PUBLIC_CERTIFICATE, AWAIT_WRITER];
+const TLS_FILES = [INTERNAL_CERTIFICATE, TRUST_CONTROLLERS];
 
 /** What HAProxy's checks call themselves, for a server that answers them otherwise than its clients. */
 export const CHECK_AGENT = "haproxy-check";
@@ -52,7 +65,7 @@ export const haproxy: Service = {
   watched: { "haproxy.service": { seconds: 1.5, url: hostUrl(...ALIVE, "/") } },
   impacts: [
     {
-      files: [AWAIT_WRITER, CERTIFICATE, "/etc/haproxy/haproxy.cfg"],
+      files: [...FILES, ...TLS_FILES],
       how: "reloads",
       what: "HAProxy",
       turns: false,
@@ -61,39 +74,32 @@ export const haproxy: Service = {
     },
   ],
   check,
+  needs: ["tls-proxy"],
   stages: {
     configure: {
       content: (target) => ({
-        files: haproxyFiles(target),
+        files: { ...haproxyFiles(target), ...certificateFiles(target) },
         // A certificate that is no longer used is removed.
         ...(target.cloud.tls
-          ? { directories: { [path.dirname(CERTIFICATE)]: { mode: "0700" } } }
-          : { absent: [CERTIFICATE] }),
+          ? { directories: { [path.dirname(PUBLIC_CERTIFICATE)]: { mode: "0700" } } }
+          : { absent: [PUBLIC_CERTIFICATE] }),
       }),
     },
     start: {
       after: ["pacemaker.bootstrap"],
-      content: ({ cloud, host }) => ({ ...check(cloud, host), script: "haproxy/start.sh" }),
+      content: ({ cloud, host }) => ({
+        ...withParams(check(cloud, host), {
+          files: [...FILES, ...(offersTls(cloud) ? TLS_FILES : [])],
+        }),
+        script: "haproxy/start.sh",
+        secrets: tlsSecrets(cloud, host),
+      }),
     },
   },
 };
 
 function haproxyFiles({ cloud, host, services }: Target): ServiceFiles {
   return {
-    ...(cloud.tls
-      ? {
-          [CERTIFICATE]: {
-            content: `${cloud.tls.certificate.trimEnd()}\n${secret("tls-public")}\n`,
-            // HAProxy reads it before it lets go of root.
-            mode: "0600",
-            // It packs a certificate with its key, and with no other: a reload with another would leave the old one in use.
-            validate: [
-              ...["openssl", "pkcs12", "-export", "-in", "{}"],
-              ...["-passout", "pass:", "-out", "/dev/null"],
-            ],
-          },
-        }
-      : {}),
     // After Pacemaker's own, 50-pacemaker.conf, which says Restart=no: its monitor would notice a death seconds later.
     [dropInPath("haproxy")]: {
       content: lines(
@@ -128,7 +134,8 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
             ]),
           ]
         : []),
-      listen(cloud, service, frontend, routes(cloud, services, frontend)),
+      ...sorter(cloud, frontend),
+      listen(cloud, host, service, frontend, routes(cloud, services, frontend)),
       ...(frontend.singleWriter
         ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
         : []),
@@ -144,7 +151,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       "stats timeout 30s",
       "user haproxy",
       "group haproxy",
-      ...(cloud.tls ? ["ssl-default-bind-options ssl-min-ver TLSv1.2"] : []),
+      ...(cloud.tls || offersTls(cloud) ? ["ssl-default-bind-options ssl-min-ver TLSv1.2"] : []),
       // The limits of public ports count connections, and one of HTTP/2 has a hundred requests at once.
       "tune.h2.fe.max-concurrent-streams 1",
     ]),
@@ -163,7 +170,9 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
     section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
-    ...(cloud.monitoring.enabled ? [section("frontend metrics", metricsFrontend(host))] : []),
+    ...(cloud.monitoring.enabled
+      ? [section("frontend metrics", metricsFrontend(cloud, host))]
+      : []),
     ...sections,
   ].join("\n\n")}\n`;
 }
@@ -190,6 +199,7 @@ function checkPace(cloud: Cloud, { costlyCheck }: Frontend): string {
 
 function listen(
   cloud: Cloud,
+  here: HostConfig,
   service: Service,
   frontend: Frontend,
   toOthers: readonly string[],
@@ -200,7 +210,8 @@ function listen(
   return section(`${frontend.behind ? "backend" : "listen"} ${frontend.name}`, [
     `mode ${frontend.mode}`,
     ...frontend.vips.flatMap((vip) => binds(cloud, frontend, vip)),
-    ...(cloud.tls && frontend.vips.includes("public") ? tellOfTls(cloud, frontend) : []),
+    ...tellOfTls(cloud, frontend),
+    ...loginLimit(cloud, frontend),
     // A pool's connections idle until they are needed; images and consoles take their time.
     ...(frontend.singleWriter || frontend.patient
       ? [
@@ -245,10 +256,14 @@ function listen(
     "http-check expect status 200",
     // One that is about to go says so, and ends what it has begun.
     ...(frontend.mode === "http" ? ["http-check disable-on-404"] : []),
-    ...serversOf(cloud, service).map(({ name, addresses: { management } }, i) => {
+    ...serversOf(cloud, service).map((server, i) => {
+      const {
+        name,
+        addresses: { management },
+      } = server;
       const slots = frontend.slots ? ` maxconn ${frontend.slots(cloud)}` : "";
       if (!frontend.singleWriter)
-        return `server ${name} ${management}:${frontend.port} check${slots}`;
+        return `server ${name} ${apiServer(cloud, here, server, frontend.port)} check${slots}`;
       // Only the elected writer passes the check. Members of a release without elections all do, and then the order decides.
       const turn = i > 0 ? "backup" : "on-marked-up shutdown-backup-sessions";
       return `server ${name} ${relaySocket(frontend, name)} check addr ${management} port ${frontend.checkPort} on-marked-down shutdown-sessions ${turn}`;
@@ -292,39 +307,3 @@ const relaySocket = (frontend: Frontend, server: string): string =>
 
 const serversOf = ({ hosts }: Cloud, service: Service): HostConfig[] =>
   hosts.filter(({ roles }) => roles.some((role) => service.roles.includes(role)));
-
-/**
- * TLS on the public VIP, if there is a certificate. Strangers who keep connections open there must leave some for the database, so each
- * public port gets a twentieth of them.
- */
-function binds(
-  { haproxy, tls, vips }: Cloud,
-  frontend: Frontend,
-  vip: "internal" | "public",
-): string[] {
-  const { port, tlsPort = port } = frontend;
-  if (vip === "internal") return [`bind ${vips.internal}:${port}`];
-  const limit = `maxconn ${Math.ceil(haproxy.maxconn / 20)}`;
-  const plain = `bind ${vips.public}:${port} ${limit}`;
-  if (!tls) return [plain];
-  return [
-    ...(tlsPort === port ? [] : [plain]),
-    `bind ${vips.public}:${tlsPort} ${limit} ssl crt ${CERTIFICATE} alpn http/1.1`,
-  ];
-}
-
-/** Tell the servers whether the client used TLS, for the links in their answers. Clients cannot set this header. */
-function tellOfTls(cloud: Cloud, { tlsPort }: Frontend): string[] {
-  return [
-    ...(tlsPort === undefined
-      ? []
-      : [
-          `http-request redirect location ${vipUrl(cloud, "public")}%[path] code 301 unless { ssl_fc }`,
-        ]),
-    "http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]",
-  ];
-}
-
-function section(name: string, content: readonly string[]): string {
-  return [name, ...content.map((line) => `    ${line}`)].join("\n");
-}

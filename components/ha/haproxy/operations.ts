@@ -1,6 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import type { Cloud, HostConfig } from "../../config";
 import { noticed, type Operations } from "../../core/operations";
+import { certificatesEnd } from "../../secrets/versions";
+import { listenAddress } from "../../security/ports";
+import { offersTls } from "../../security/stages";
 import { WITH_CLUSTER } from "../pacemaker/operations";
 
 const METRICS_PORT = 8405;
@@ -50,7 +53,7 @@ export const operations: Operations = {
       minutes: 0,
       severity: "warning",
       cause: "A certificate that the stack names ends within 30 days.",
-      remedy: "Replace its file, and run `./cloud up`.",
+      remedy: "Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.",
     },
   ],
   graphs: [
@@ -78,9 +81,9 @@ export const operations: Operations = {
   ],
 };
 
-export function metricsFrontend({ addresses }: HostConfig): string[] {
+export function metricsFrontend(cloud: Cloud, host: HostConfig): string[] {
   return [
-    `bind ${addresses.management}:${METRICS_PORT}`,
+    `bind ${listenAddress(cloud, host)}:${METRICS_PORT}`,
     "mode http",
     "no log",
     "http-request use-service prometheus-exporter",
@@ -88,12 +91,25 @@ export function metricsFrontend({ addresses }: HostConfig): string[] {
 }
 
 /** `END OPTION` of each, with the end in seconds since 1970. */
-function certificates({ backup, ldap, logs, openid, tls }: Cloud): string[] {
-  const authorities = Object.entries({ backup, ldap, logs, openid, tls }).map(
-    ([name, block]) => [`${name}.authority`, block?.authority] as const,
-  );
-  return [["tls.certificate", tls?.certificate] as const, ...authorities].flatMap(
-    ([option, pem]) =>
+function certificates(cloud: Cloud): string[] {
+  const { backup, hosts, ldap, logs, openid, security, tls } = cloud;
+  const bmc = hosts.find((host) => host.bmc?.authority)?.bmc;
+  const authorities = Object.entries({
+    backup,
+    "inventory.bmc": bmc,
+    ldap,
+    logs,
+    openid,
+    security,
+    tls,
+  }).map(([name, block]) => [`${name}.authority`, block?.authority] as const);
+  return [["tls.certificate", tls?.certificate] as const, ...authorities]
+    .flatMap(([option, pem]) =>
       pem ? `${Date.parse(new X509Certificate(pem).validTo) / 1000} ${option}` : [],
-  );
+    )
+    .concat(
+      offersTls(cloud)
+        ? `${certificatesEnd(cloud).getTime() / 1000} security.certificatesUntil`
+        : [],
+    );
 }

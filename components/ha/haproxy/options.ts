@@ -27,6 +27,7 @@ const haproxy = z
 export const options = {
   blocks: { haproxy: haproxy.prefault({}) },
   secrets: {
+    "acme-account": { kind: "thumbprint", meaning: "key of the account at the CA of tls.acme" },
     "tls-public": {
       kind: "tls",
       meaning: "key of the public VIP's certificate (tls.certificate)",

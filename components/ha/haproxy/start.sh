@@ -9,7 +9,8 @@ admin() { socat -t 2 - UNIX-CONNECT:/run/haproxy/admin.sock <<<"$1"; }
 
 checking || wait_for "$START_SECONDS" "haproxy started by Pacemaker on $STEP_HOST" units_active haproxy.service
 checking || reload_units haproxy.service
-reloaded haproxy.service reload_haproxy /etc/haproxy/haproxy.cfg /etc/haproxy/certs/public.pem /etc/haproxy/await-writer.lua
+mapfile -t files < <(param files)
+reloaded haproxy.service reload_haproxy "${files[@]}"
 
 # After a reload the former worker may answer for a moment: all of its frontends are stopped.
 read_state() {

@@ -11,7 +11,14 @@ import {
   unitPath,
   URGENT,
 } from "../../core/render";
-import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
+import {
+  encrypted,
+  type Service,
+  type ServiceFiles,
+  type Target,
+  tcp,
+  udp,
+} from "../../core/service";
 import { url } from "../../core/url";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
@@ -70,9 +77,9 @@ export const pacemaker: Service = {
   // pacemakerd watches the other daemons of Pacemaker. The unit's CPU time says nothing: MariaDB runs in it.
   watched: { "pacemaker.service": { seconds: 10, command: ["crmadmin", "--pacemakerd"] } },
   ports: [
-    udp(5405, "Corosync (knet)"),
-    { ...tcp(443, "Redfish, to the BMCs"), listens: false },
-    { ...udp(623, "IPMI, to the BMCs"), listens: false },
+    udp(5405, "Corosync (knet)", encrypted("AES-256, the cluster's key")),
+    { ...tcp(443, "Redfish, to the BMCs", encrypted("TLS, a password")), listens: false },
+    { ...udp(623, "IPMI, to the BMCs", encrypted("AES, a password")), listens: false },
   ],
   impacts: [
     {

@@ -1,11 +1,14 @@
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { once } from "../../config/once";
-import type { Check } from "../../core/document";
+import { type Check, type StepContent, withParams } from "../../core/document";
 import { lines } from "../../core/render";
 import { runsOn } from "../../core/runs-on";
-import { type Service, type Target, tcp, type ServiceFiles } from "../../core/service";
+import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { aptFiles } from "../../operations/updates/apt";
+import { certificatesEnd } from "../../secrets/versions";
+import { hostTlsFiles, SYSTEM_TRUST } from "../../security/identities";
+import { offersTls } from "../../security/stages";
 import { firewallFiles } from "../firewall";
 import { operations } from "./operations";
 
@@ -27,7 +30,13 @@ export const base: Service = {
   memoryMiB: 280,
   operations,
   packages: ["ca-certificates", "curl", "jq", "nftables", "procps", "python3", "rsync", "socat"],
-  ports: [{ ...tcp(22, "SSH, from the deployer"), peers: "operators" }],
+  ports: [
+    {
+      ...tcp(22, "SSH, from the deployer", encrypted("SSH, a key")),
+      peers: "operators",
+      from: "all",
+    },
+  ],
   impacts: [],
   check,
   stages: {
@@ -36,6 +45,7 @@ export const base: Service = {
         files: {
           ...aptFiles(target.cloud),
           ...firewallFiles(target),
+          ...hostTlsFiles(target.cloud, target.host),
           ...slowStarts(target.cloud),
           [OWN_UNITS]: { content: lines(...ownUnits(target)) },
           "/etc/hosts": { content: etcHosts(target.cloud) },
@@ -50,12 +60,26 @@ export const base: Service = {
           },
         },
         ...(target.cloud.timeFactor === 1 ? { absent: [SLOW_STARTS] } : {}),
-        ...check(target.cloud, target.host),
-        script: "base/configure.sh",
+        ...withParams(check(target.cloud, target.host), securityParams(target.cloud)),
+        ...(offersTls(target.cloud) && { directories: { [SYSTEM_TRUST]: { purge: true } } }),
+        script: [...(offersTls(target.cloud) ? ["base/trust.sh"] : []), "base/configure.sh"],
       }),
     },
   },
 };
+
+/** The report and the policies read these too. */
+function securityParams(cloud: Cloud): StepContent["params"] {
+  const { rotation, tls } = cloud.security;
+  return {
+    ...(offersTls(cloud) && {
+      certificates_end: certificatesEnd(cloud).toISOString(),
+      tls,
+      trusted: SYSTEM_TRUST,
+    }),
+    ...(rotation && { rotation }),
+  };
+}
 
 /** For all services. It sorts after their own drop-ins. */
 const SLOW_STARTS = "/etc/systemd/system/service.d/zz-openstack-ha-time.conf";

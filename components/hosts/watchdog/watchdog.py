@@ -18,6 +18,7 @@ import json
 import os
 import signal
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -31,6 +32,7 @@ PATIENCE = 6
 # Seconds between two runs of `kill_if`, at most.
 URGENT = 5 * int(os.environ.get("TIME_FACTOR", "1"))
 SLICE = "/sys/fs/cgroup/system.slice"
+TLS = "/etc/ssl/openstack-ha"
 
 
 def answers(question, seconds):
@@ -47,6 +49,10 @@ def answers(question, seconds):
     where = urllib.parse.urlsplit(question)
     connection = http.client.HTTPConnection(where.hostname, where.port, timeout=seconds)
     try:
+        if where.scheme == "https":
+            context = ssl.create_default_context(cafile=f"{TLS}/trust-controllers.pem")
+            context.load_cert_chain(f"{TLS}/controller-root.pem")
+            connection = http.client.HTTPSConnection(where.hostname, where.port, timeout=seconds, context=context)
         connection.request("GET", where.path or "/")
         connection.getresponse()
         return True

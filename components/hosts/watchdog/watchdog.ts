@@ -1,9 +1,9 @@
 import { sortedJson, scriptFile } from "../../core/document";
 import { REQUEST_SECONDS, timeoutsOf } from "../../config/timeouts";
 import { programUnit, slowerPolling } from "../../core/render";
-import { type Service, type Target, type Watched } from "../../core/service";
+import type { Service, Target, Watched } from "../../core/service";
 import { hostsRunning, runsOn } from "../../core/runs-on";
-import { hostUrl } from "../../core/url";
+import { localUrl, peerUrl } from "../../core/url";
 
 const PROGRAM = "/usr/local/lib/openstack-ha/watchdog.py";
 const DAEMONS = "/etc/openstack-ha/watchdog.json";
@@ -83,14 +83,13 @@ function watched({ cloud, host, services }: Target): Record<string, object> {
       const peers = hostsRunning(cloud, service);
       const others = peers.filter(({ name }) => name !== host.name);
       const behind = (service.frontends ?? []).flatMap(({ unit, port, check, costlyCheck }) => {
-        const url = (each: (typeof peers)[number]): string =>
-          hostUrl(each.addresses.management, port, costlyCheck ? "/" : check);
+        const path = costlyCheck ? "/" : check;
         const how = {
           seconds: costlyCheck ? COSTLY : SILENT,
           // All workers may be waiting in requests that are allowed to take long.
           busy_seconds: cloud.timeFactor * (REQUEST_SECONDS + IDLE),
-          url: url(host),
-          peers: others.map(url),
+          url: localUrl(cloud, host, port, path),
+          peers: others.map(({ addresses }) => peerUrl(cloud, addresses.management, port, path)),
         };
         return unit ? [[`${unit}.service`, how]] : [];
       });

@@ -1,5 +1,6 @@
 import { secret } from "../../core/render";
 import type { Service } from "../../core/service";
+import { others } from "../../secrets/versions";
 import { apiService } from "../api";
 import { CINDER_PORT } from "../cinder/cinder";
 import {
@@ -13,6 +14,8 @@ import {
 import { vipUrl } from "../../core/url";
 import { tempest } from "./tempest";
 import { volumeTypes } from "../../config/backends";
+
+const KEK = "barbican-kek-1";
 
 const service = apiService({
   name: "barbican",
@@ -57,7 +60,7 @@ const service = apiService({
     // Otherwise project members may not store secrets.
     oslo_policy: { enforce_new_defaults: true, enforce_scope: true },
     secretstore: { enabled_secretstore_plugins: "store_crypto" },
-    simple_crypto_plugin: { kek: secret("barbican-kek-1") },
+    simple_crypto_plugin: { kek: [KEK, ...others(cloud, KEK)].map(secret) },
   }),
   schema: ["barbican-db-manage upgrade"],
 });
@@ -68,18 +71,18 @@ export const barbican: Service = {
   stages: {
     ...service.stages,
     verify: {
-      afterAll: ["cinder.start"],
-      content: ({ cloud }) =>
-        volumeTypes(cloud).length === 0
-          ? {}
-          : {
-              params: {
-                identity: keystoneUrl(cloud, "internal"),
-                volumes: `${vipUrl(cloud, "internal", CINDER_PORT)}/v3`,
-              },
-              secrets: ["barbican"],
-              script: "barbican/volume-type.sh",
-            },
+      afterAll: ["barbican.start", "cinder.start"],
+      content: ({ cloud }) => ({
+        params: {
+          identity: keystoneUrl(cloud, "internal"),
+          volumes: `${vipUrl(cloud, "internal", CINDER_PORT)}/v3`,
+        },
+        secrets: [KEK, "keystone-admin"],
+        script: [
+          ...(volumeTypes(cloud).length > 0 ? ["barbican/volume-type.sh"] : []),
+          ...(cloud.security.rotation === "used" ? ["barbican/rewrap.sh"] : []),
+        ],
+      }),
     },
   },
 };

@@ -6,7 +6,7 @@ export const options = {
     ...account("barbican", "Barbican"),
     "barbican-kek": {
       kind: "fernet",
-      meaning: "key that Barbican encrypts every other key with; it can't be rotated yet",
+      meaning: "key that Barbican encrypts every other key with",
       per: "rotation",
     },
   },

@@ -12,7 +12,7 @@ type_encrypts() {
 }
 
 create_type() {
-  service_account barbican "$identity"
+  admin_account "$identity"
   openstack volume type show encrypted >/dev/null || openstack volume type create --public encrypted >/dev/null
   openstack volume type set --property volume_backend_name=ceph --encryption-provider luks --encryption-cipher aes-xts-plain64 \
     --encryption-key-size 256 --encryption-control-location front-end encrypted ||
@@ -22,5 +22,5 @@ create_type() {
 # Another controller may have been first.
 ensure_type() { type_encrypts || change "created the volume type encrypted" create_type; }
 
-wait_for "$START_SECONDS" "Keystone" keystone_token "$identity" barbican barbican service
+wait_for "$START_SECONDS" "Keystone" keystone_token "$identity" admin keystone-admin admin
 type_encrypts || with_cluster_lock volume-type ensure_type

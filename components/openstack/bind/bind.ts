@@ -1,7 +1,7 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { lines } from "../../core/render";
-import { type Service, tcp, udp } from "../../core/service";
+import { inClear, type Service, tcp, udp } from "../../core/service";
 import { CATALOG, hasDesignate, MDNS_PORT, nameServers } from "../designate/pool";
 
 const CONF = "/etc/bind/named.conf";
@@ -25,7 +25,11 @@ export const bind: Service = {
   memoryMiB: 50,
   packages: ["bind9"],
   units: [UNIT],
-  ports: [tcp, udp].map((port) => ({ ...port(53, "DNS"), public: true })),
+  ports: [tcp, udp].map((port) => ({
+    ...port(53, "DNS", inClear("the records are public")),
+    from: "all",
+    public: true,
+  })),
   watched: { [UNIT]: { command: ["rndc", "status"], seconds: 15 } },
   impacts: [
     {

@@ -2,7 +2,9 @@ import type { Cloud } from "../../config";
 import { backendSecret } from "../../config/given-secrets";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
-import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { inClear, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { boundedFolder, trusting } from "../../security/sandbox";
+import { CONVERSION } from "../cinder/cinder";
 import { daemonUnit } from "../oslo";
 
 const UNIT = "cinder-backends";
@@ -47,7 +49,16 @@ export const cinderBackends: Service = {
   packages: [],
   extraPackages: ({ cloud }) => cloud?.volumeBackends.flatMap(({ packages }) => packages) ?? [],
   ownUnits: [TARGET],
-  ports: [tcp(3260, "iSCSI, with the driver for LVM")],
+  ports: [
+    {
+      ...tcp(
+        3260,
+        "iSCSI, with the driver for LVM",
+        inClear("iSCSI has a password for each volume, and no TLS"),
+      ),
+      from: ["controller", "compute"],
+    },
+  ],
   impacts: [
     {
       files: FILES,
@@ -89,7 +100,8 @@ function files({ cloud, host }: Target): ServiceFiles {
     },
     ...(host.roles.includes("controller") && {
       [CONF]: { content: conf(cloud), mode: "0640", group: "cinder" },
-      [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command) },
+      [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command, ...trusting(cloud)) },
+      ...(!cloud.ceph.enabled && boundedFolder(cloud, UNIT, CONVERSION, "cinder")),
     }),
   };
 }

@@ -1,6 +1,7 @@
 import { type Check, withParams } from "../../core/document";
 import { dropInPath } from "../../core/render";
 import type { Service } from "../../core/service";
+import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { daemonCommand, dropIn, PERSISTENT } from "../oslo";
@@ -59,7 +60,7 @@ export const cinderBackup: Service = {
   stages: {
     configure: {
       after: ["cinder.configure"],
-      content: () => ({
+      content: ({ cloud }) => ({
         directories: configFolder("cinder"),
         files: {
           ...keyOf(NAME, "cinder"),
@@ -75,7 +76,7 @@ export const cinderBackup: Service = {
             group: "cinder",
             options: { namespaces: ["cinder"] },
           },
-          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT) },
+          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT, ...trusting(cloud)) },
         },
       }),
     },

@@ -1,5 +1,6 @@
 import { lines, uuidFor, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
+import { boundedFolder, boundedPaths } from "../../security/sandbox";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {
@@ -22,6 +23,7 @@ import { unfinished } from "./unfinished";
 
 export const CINDER_PORT = 8776;
 
+export const CONVERSION = "/var/lib/cinder/conversion";
 const WITH_CEPH = "/etc/systemd/system/cinder-volume.service.d/ceph.conf";
 
 const api = apiService({
@@ -52,6 +54,8 @@ const api = apiService({
       },
     },
   ],
+  privileged: ["cinder-volume"],
+  needsAdmin: "nova-manage repairs the attachments of all projects with it",
   daemons: ["cinder-scheduler", "cinder-volume"],
   restarts: {
     what: "Cinder's scheduler and volume service",
@@ -62,10 +66,11 @@ const api = apiService({
     cloud.ceph.enabled
       ? {
           ...keyringFile(cloud, "cinder", "cinder"),
+          ...boundedFolder(cloud, "cinder-volume", CONVERSION, "cinder"),
           [WITH_CEPH]: { content: lines("[Service]", startWithCeph(cloud, "volumes")) },
         }
       : {},
-  paths: ["/etc/ceph/ceph.client.cinder.keyring", WITH_CEPH],
+  paths: ["/etc/ceph/ceph.client.cinder.keyring", WITH_CEPH, ...boundedPaths("cinder-volume")],
   idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
   directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
   check: (cloud) => ({ backends: cephBackends(cloud) }),
@@ -83,7 +88,7 @@ const api = apiService({
       glance_catalog_info: "image:glance:internalURL",
       host: host.name,
       my_ip: host.addresses.management,
-      transport_url: transportUrl(cloud),
+      transport_url: transportUrl(cloud, "cinder"),
       ...callTimeout(cloud),
     },
     ...cephSections(cloud),
@@ -93,7 +98,7 @@ const api = apiService({
     nova: { ...accountSection(cloud, "nova"), interface: "internal" },
     oslo_concurrency: { lock_path: "/var/lib/cinder/tmp" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     service_user: serviceUserSection(cloud, "cinder"),
   }),

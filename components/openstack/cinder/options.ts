@@ -1,7 +1,7 @@
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 export const options = {
-  secrets: account("cinder", "Cinder"),
+  secrets: accountWithBus("cinder", "Cinder"),
   connections: (
     { api, daemon },
     { ceph, volumeBackends }: { ceph: { tiers: unknown[] }; volumeBackends: unknown[] },

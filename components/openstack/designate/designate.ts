@@ -1,4 +1,4 @@
-import { type Service, tcp, udp } from "../../core/service";
+import { inClear, type Service, tcp, udp } from "../../core/service";
 import { apiService } from "../api";
 import {
   authtokenSection,
@@ -45,6 +45,7 @@ const api = apiService({
       },
     },
   ],
+  needsAdmin: "Neutron writes records into the zones of all projects with it",
   daemons: ["designate-central", "designate-mdns", "designate-producer", "designate-worker"],
   restarts: {
     what: "Designate's workers",
@@ -65,13 +66,17 @@ const api = apiService({
   schema: ["designate-manage database sync"],
   options: { namespaces: ["designate.conf"] },
   conf: (cloud, host) => ({
-    DEFAULT: { host: host.name, transport_url: transportUrl(cloud), ...callTimeout(cloud) },
+    DEFAULT: {
+      host: host.name,
+      transport_url: transportUrl(cloud, "designate"),
+      ...callTimeout(cloud),
+    },
 
     keystone_authtoken: authtokenSection(cloud, "designate"),
     "network_api:neutron": { endpoint_type: "internalURL" },
     oslo_concurrency: { lock_path: "/var/lib/designate" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     "service:mdns": { listen: `${host.addresses.management}:${MDNS_PORT}` },
     "service:worker": {
@@ -88,7 +93,16 @@ const api = apiService({
 export const designate: Service = {
   ...api,
   rare: true,
-  ports: [...api.ports, ...[tcp, udp].map((port) => port(MDNS_PORT, "zones, for BIND"))],
+  ports: [
+    ...api.ports,
+    ...[tcp, udp].map((port) =>
+      port(
+        MDNS_PORT,
+        "zones, for BIND",
+        inClear("Designate has no TLS for zone transfers, and the records are public"),
+      ),
+    ),
+  ],
   stages: {
     ...api.stages,
     verify: {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { dnsName } from "../../config/primitives";
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 const designate = z
   .strictObject({
@@ -17,6 +17,6 @@ const designate = z
 export const options = {
   optional: "DNS zones",
   blocks: { designate: designate.prefault({}) },
-  secrets: account("designate", "Designate"),
+  secrets: accountWithBus("designate", "Designate"),
   connections: ({ daemon }) => 4 * daemon,
 } satisfies ServiceOptions;

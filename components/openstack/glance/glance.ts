@@ -1,5 +1,6 @@
 import type { Service, ServiceFiles, StagePlan } from "../../core/service";
-import { hostUrl, vipUrl } from "../../core/url";
+import { peerUrl, vipUrl } from "../../core/url";
+import { listenAddress } from "../../security/ports";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {
@@ -46,10 +47,13 @@ const api = apiService({
       port: PORT,
       purpose: "Image API",
       unit: "glance-api",
+      // Glance passes an import to another controller without a certificate.
+      protection: { by: "proxy", login: "a token" },
       patient: true,
       endpoint: { type: "image", description: "OpenStack Image" },
     },
   ],
+  writes: ({ glance: { folder } }) => (folder ? [folder] : []),
   daemons: ["glance-api"],
   restarts: {
     what: "Glance's API",
@@ -80,9 +84,9 @@ const api = apiService({
     ],
     named: ({ ceph }) => (ceph.enabled ? [] : ["file"]),
   },
-  conf: (cloud, { addresses: { management } }) => ({
+  conf: (cloud, host) => ({
     DEFAULT: {
-      bind_host: management,
+      bind_host: listenAddress(cloud, host),
       bind_port: PORT,
       // Glance would read a whole snapshot for its hash, and meanwhile refuse to delete it.
       do_secure_hash: false,
@@ -93,12 +97,12 @@ const api = apiService({
       // Of each project, as many as Cinder gives it for volumes. They share the disks.
       user_storage_quota: "1000GB",
       // The others pass an import to the controller that has its data.
-      worker_self_reference_url: hostUrl(management, PORT),
+      worker_self_reference_url: peerUrl(cloud, host.addresses.management, PORT),
       workers: cloud.workers.apiProcesses,
     },
     // For signed images, and those of encrypted volumes.
     ...keyManagerSections(cloud),
-    cache: cacheSection(cloud),
+    cache: cacheSection(cloud, host),
     cors: { allowed_origin: vipUrl(cloud, "public") },
     database: databaseSection(cloud, "glance"),
     glance_store: { default_backend: store(cloud) },

@@ -1,10 +1,13 @@
 import { isIPv4 } from "node:net";
-import type { Cloud } from "../../config";
+import { type Cloud, hostsWith } from "../../config";
 import { contains } from "../../config/spans";
 import { scriptFile } from "../../core/document";
 import { lines } from "../../core/render";
 import type { ServiceFiles } from "../../core/service";
 import { MORE_RULES } from "../../hosts/firewall";
+import { proxyPort } from "../../security/ports";
+import { offersTls } from "../../security/stages";
+import { tunnelPort } from "../../shared/memcached/memcached";
 import { BARBICAN_PORT, KEYSTONE_PORT } from "../oslo";
 
 /** Image import works on users' files and URLs. It must neither fill a controller's disk nor fetch from the site's own networks. */
@@ -26,20 +29,28 @@ const PRIVATE = [
 
 export function importFiles(cloud: Cloud, port: number): ServiceFiles {
   return {
-    [MOUNT]: { content: scriptFile("glance/staging.sh"), mode: "0755" },
+    [MOUNT]: { content: scriptFile("lib/bounded.sh"), mode: "0755" },
     [RULES]: { content: rules(cloud, port), validate: ["nft", "--check", "--file", "{}"] },
     [DROP_IN]: {
       content: lines(
         "[Service]",
         `ExecStartPre=+/usr/sbin/nft --file ${RULES}`,
-        `ExecStartPre=+${MOUNT} ${STAGING} ${cloud.glance.stagingGiB}`,
+        `ExecStartPre=+${MOUNT} ${STAGING} ${cloud.glance.stagingGiB} glance`,
       ),
     },
   };
 }
 
 /** Glance's own filter looks at a URL's text. A name or a redirect can lead anywhere. */
-function rules({ ceph, hosts, networks, vips }: Cloud, port: number): string {
+function rules(cloud: Cloud, port: number): string {
+  const { ceph, hosts, networks, vips } = cloud;
+  const own = [
+    port,
+    11211,
+    ...(offersTls(cloud)
+      ? [proxyPort(port), ...hostsWith(cloud, "controller").map((_, i) => tunnelPort(i))]
+      : []),
+  ];
   const monitors = ceph.external?.monitors.flatMap((each) => /:(\d+)$/.exec(each)?.[1] ?? []) ?? [];
   const ofCeph = [...new Set(["3300", "6789", "6800-7568", ...monitors])];
   const bmcs = hosts.flatMap(({ bmc }) => (bmc && isIPv4(bmc.address) ? bmc.address : []));
@@ -56,7 +67,7 @@ function rules({ ceph, hosts, networks, vips }: Cloud, port: number): string {
     "    chain connects {",
     "        tcp dport 53 accept",
     `        ip daddr ${vips.internal} tcp dport { 3306, ${KEYSTONE_PORT}, ${BARBICAN_PORT} } accept`,
-    `        ip daddr { 127.0.0.1, ${networks.management.cidr} } tcp dport { ${port}, 11211 } accept`,
+    `        ip daddr { 127.0.0.1, ${networks.management.cidr} } tcp dport { ${own.join(", ")} } accept`,
     ...(ceph.enabled
       ? [
           `        ${ceph.external ? "" : `ip daddr ${networks.storage.cidr} `}tcp dport { ${ofCeph.join(", ")} } accept`,

@@ -18,7 +18,7 @@ set_password() {
 }
 
 create_domain() {
-  service_account heat "$identity"
+  admin_account "$identity"
   { openstack role create --or-show heat_stack_user && heat-keystone-setup-domain && set_password; } ||
     fail "expected Heat's domain in Keystone, got an error. Fix: see the log, then run \`./cloud up\` again"
 }
@@ -26,5 +26,7 @@ create_domain() {
 # Another controller may have been first.
 ensure_domain() { domain_works || change "set up Keystone's domain heat" create_domain; }
 
-wait_for "$START_SECONDS" "Keystone" keystone_token "$identity" heat heat service
+wait_for "$START_SECONDS" "Keystone" keystone_token "$identity" admin keystone-admin admin
 domain_works || with_cluster_lock heat-domain ensure_domain
+domain=$(api "$identity/domains?name=heat" | jq -r '.domains[0].id')
+never_locked_out "$identity" "name=heat_domain_admin&domain_id=$domain"

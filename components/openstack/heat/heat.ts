@@ -1,5 +1,9 @@
+import { scriptFile } from "../../core/document";
 import { secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
+import { others } from "../../secrets/versions";
+import { trustText } from "../../security/identities";
+import { offersTls } from "../../security/stages";
 import { apiService } from "../api";
 import {
   accountSection,
@@ -71,7 +75,7 @@ const service = apiService({
       stack_domain_admin: "heat_domain_admin",
       stack_domain_admin_password: secret("heat-domain-admin"),
       stack_user_domain_name: "heat",
-      transport_url: transportUrl(cloud),
+      transport_url: transportUrl(cloud, "heat"),
     },
     clients: { ...(cloud.tls?.authority && { ca_file: AUTHORITY }), endpoint_type: "internalURL" },
     // Where servers send their signals. Heat itself connects to it for an OS::Heat::Stack.
@@ -82,15 +86,27 @@ const service = apiService({
     keystone_authtoken: authtokenSection(cloud, "heat"),
     oslo_concurrency: { lock_path: "/var/lib/heat/tmp" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     // A trust is its scope. With a project too, each update of a stack fails.
     trustee: Object.fromEntries(
-      Object.entries(accountSection(cloud, "heat")).filter(([key]) => !key.startsWith("project_")),
+      // Never the stand-in: a trust names its user.
+      Object.entries({
+        ...accountSection(cloud, "heat"),
+        password: secret("heat"),
+        username: "heat",
+      }).filter(([key]) => !key.startsWith("project_")),
     ),
   }),
-  files: ({ tls }): ServiceFiles =>
-    tls?.authority ? { [AUTHORITY]: { content: tls.authority } } : {},
+  files: (cloud): ServiceFiles =>
+    cloud.tls?.authority
+      ? {
+          [AUTHORITY]: {
+            content:
+              (offersTls(cloud) ? trustText(cloud, "controllers") : "") + cloud.tls.authority,
+          },
+        }
+      : {},
   paths: [AUTHORITY],
   directories: { "/var/lib/heat/tmp": { owner: "heat", group: "heat", mode: "0750" } },
   schema: ["heat-manage db_sync"],
@@ -102,10 +118,24 @@ export const heat: Service = {
   stages: {
     ...service.stages,
     verify: {
+      afterAll: ["heat.start"],
       content: ({ cloud }) => ({
         params: { identity: keystoneUrl(cloud, "internal") },
-        secrets: ["heat", "heat-domain-admin"],
-        script: "heat/domain.sh",
+        secrets: [
+          "heat-domain-admin",
+          "heat-encryption",
+          ...others(cloud, "heat-encryption"),
+          "keystone-admin",
+        ],
+        files: {
+          "/usr/local/lib/openstack-ha/heat_recrypt.py": {
+            content: scriptFile("heat/heat_recrypt.py"),
+          },
+        },
+        script: [
+          ...(cloud.security.rotation === "used" ? ["heat/recrypt.sh"] : []),
+          "heat/domain.sh",
+        ],
       }),
     },
   },

@@ -1,9 +1,9 @@
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 export const options = {
   optional: "stacks from templates",
   secrets: {
-    ...account("heat", "Heat"),
+    ...accountWithBus("heat", "Heat"),
     "heat-domain-admin": {
       kind: "password",
       meaning: "Heat's administrator of the domain of its stacks' users",

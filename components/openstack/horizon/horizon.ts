@@ -1,14 +1,21 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
+import { localUrl } from "../../core/url";
 import type { Host } from "../../hosts/host";
-import { lines, secret } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import { dropInPath, lines, secret } from "../../core/render";
+import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
+import { others } from "../../secrets/versions";
+import { PYTHON_TRUST, TRUST_CONTROLLERS } from "../../security/identities";
+import { listenAddress } from "../../security/ports";
+import { sandbox } from "../../security/sandbox";
+import { offersTls, usesTls } from "../../security/stages";
 import { schemaStage } from "../api";
 import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
-import { hostUrl } from "../../core/url";
 import { tempest } from "./tempest";
 
 const PORT = 80;
+/** Debian's MySQLdb has no argument that makes it verify the server. */
+const DATABASE_TLS = "/etc/openstack-dashboard/local_settings.d/database.cnf";
 const PANELS = "/usr/lib/python3/dist-packages/openstack_dashboard/local/enabled";
 
 /** The login page is shown on this host, to those who ask for the public address. */
@@ -16,7 +23,7 @@ const check: Check = (cloud, host) => ({
   params: {
     host: cloud.vips.public,
     units: ["apache2.service"],
-    url: hostUrl(host.addresses.management, PORT, "/horizon/auth/login/"),
+    url: localUrl(cloud, host, PORT, "/horizon/auth/login/"),
   },
   verify: "horizon/verify.sh",
 });
@@ -50,7 +57,7 @@ export const horizon: Service = {
   extraPackages: ({ services }) => services.flatMap(({ panels }) => panels?.package ?? []),
   units: ["apache2.service"],
   disabled: ["apache-htcacheclean.service"],
-  ports: [tcp(PORT, "dashboard")],
+  ports: [tcp(PORT, "dashboard", PROXIED)],
   frontends: [
     {
       name: "horizon",
@@ -61,6 +68,8 @@ export const horizon: Service = {
       check: "/horizon/auth/login/",
       checkHost: "vip",
       tlsPort: 443,
+      // It shows the form again.
+      login: { path: "/auth/+(login|password)", refused: 200 },
       costlyCheck: true,
     },
   ],
@@ -68,6 +77,7 @@ export const horizon: Service = {
     {
       files: [
         "/etc/apache2/ports.conf",
+        dropInPath("apache2"),
         "/etc/apache2/sites-enabled/openstack-ha.conf",
         "/etc/openstack-dashboard/local_settings.d/*",
       ],
@@ -115,7 +125,21 @@ function horizonFiles(
       mode: "0640",
       group: "www-data",
     },
-    "/etc/apache2/ports.conf": { content: lines(`Listen ${host.addresses.management}:${PORT}`) },
+    ...(usesTls(cloud) && {
+      [DATABASE_TLS]: {
+        content: lines("[client]", `ssl-ca=${TRUST_CONTROLLERS}`, "ssl-verify-server-cert=1"),
+      },
+    }),
+    "/etc/apache2/ports.conf": { content: lines(`Listen ${listenAddress(cloud, host)}:${PORT}`) },
+    ...(offersTls(cloud) && {
+      [dropInPath("apache2")]: {
+        content: lines(
+          "[Service]",
+          "RuntimeDirectory=apache2 lock/apache2",
+          ...sandbox(cloud, "apache2", "/var/lib/openstack-dashboard", "/run/lock"),
+        ),
+      },
+    }),
     "/etc/apache2/sites-enabled/openstack-ha.conf": { content: site(cloud, services) },
   };
 }
@@ -127,7 +151,7 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
   return lines(
     "import os",
     // Heat's panel.
-    `os.environ.update(${JSON.stringify(apisOnly(cloud))})`,
+    `os.environ.update(${JSON.stringify({ ...apisOnly(cloud), ...(offersTls(cloud) && PYTHON_TRUST) })})`,
     `ALLOWED_HOSTS = [${apiHosts(cloud)
       .map((host) => `"${host}"`)
       .join(", ")}]`,
@@ -148,6 +172,8 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
     "    }",
     "}",
     `SECRET_KEY = "${secret("horizon")}"`,
+    ...others(cloud, "horizon").map((name) => `SECRET_KEY_FALLBACKS = ["${secret(name)}"]`),
+    ...(usesTls(cloud) ? HARDENED : []),
     // On the disk: /tmp is memory, and Django stores an upload before it looks who sends it.
     'FILE_UPLOAD_TEMP_DIR = "/var/tmp"',
     // The browser sends an image to Glance itself.
@@ -171,6 +197,13 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
         ["CSRF_COOKIE_SECURE = False", "SESSION_COOKIE_SECURE = False"]),
   );
 }
+
+const HARDENED = [
+  `DATABASES["default"]["OPTIONS"].update(read_default_file="${DATABASE_TLS}")`,
+  "ENFORCE_PASSWORD_CHECK = True",
+  'HORIZON_CONFIG["disable_password_reveal"] = True',
+  'HORIZON_CONFIG["password_validator"] = {"regex": ".{8,}", "help_text": "Use 8 or more characters."}',
+];
 
 function companyLogin(cloud: Cloud): string[] {
   const { ldap, openid } = cloud;

@@ -1,12 +1,14 @@
 import { hostsWith, type Cloud, type HostConfig } from "../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import { jobFiles, timersOf } from "../../core/jobs";
-import { programUnit, secret, unitPath } from "../../core/render";
+import { programUnit, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { fencingSeconds } from "../../hosts/fencing";
+import { TRUST_CONTROLLERS } from "../../security/identities";
+import { offersTls } from "../../security/stages";
 import { monitors } from "../../shared/ceph-client/ceph-client";
 import { disksByHost } from "../nova-compute/disks";
-import { keystoneUrl } from "../oslo";
+import { keystoneUrl, loginOf } from "../oslo";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
 import type { Host } from "../../hosts/host";
@@ -126,13 +128,13 @@ function files({ cloud, hosts }: Target): ServiceFiles {
     cloud: {
       auth: {
         auth_url: keystoneUrl(cloud, "internal"),
-        password: secret("nova"),
+        ...loginOf(cloud, "nova"),
         project_domain_name: "Default",
         project_name: "service",
         user_domain_name: "Default",
-        username: "nova",
       },
       interface: "internal",
+      ...(offersTls(cloud) && { cacert: TRUST_CONTROLLERS }),
       region_name: cloud.region,
     },
     disks: disksByHost(cloud),

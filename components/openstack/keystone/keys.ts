@@ -1,8 +1,10 @@
+import type { Cloud } from "../../config";
 import { type FileSpec, scriptFile, type StepContent } from "../../core/document";
 import { jobFiles, type OnHost, timersOf } from "../../core/jobs";
 import { secret } from "../../core/render";
 import type { ServiceFiles } from "../../core/service";
 import { credentialRepository, fernetRepository, type KeyFile } from "../../secrets";
+import { others } from "../../secrets/versions";
 
 /** Keystone's two key repositories (docs/decisions/0008). */
 
@@ -29,8 +31,12 @@ export function keyParams(phase: "stage" | "use"): NonNullable<StepContent["para
 
 export function keyFiles(where: OnHost): ServiceFiles {
   return {
-    ...repository(ROOT_KEYS, fernetRepository(where.cloud)),
-    ...repository(CREDENTIAL_KEYS, credentialRepository(where.cloud), OWNED),
+    ...repository(ROOT_KEYS, withOtherSeed(where.cloud, fernetRepository(where.cloud))),
+    ...repository(
+      CREDENTIAL_KEYS,
+      withOtherSeed(where.cloud, credentialRepository(where.cloud)),
+      OWNED,
+    ),
     [PROGRAM]: { content: scriptFile("keystone/token_keys.py"), mode: "0755" },
     ...jobFiles(where, {
       name: "token-keys",
@@ -39,6 +45,12 @@ export function keyFiles(where: OnHost): ServiceFiles {
       command: COMMAND.join(" "),
     }),
   };
+}
+
+/** While the cloud moves to a new seed, the staged key is the primary one of the other seed. */
+function withOtherSeed(cloud: Cloud, keys: readonly KeyFile[]): readonly KeyFile[] {
+  const [other] = others(cloud, keys.at(-1)!.secret);
+  return other ? [{ file: "0", secret: other }, ...keys.slice(1)] : keys;
 }
 
 /**

@@ -2,7 +2,11 @@ import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
+import { versionOf } from "../../secrets/versions";
+import { listenAddress } from "../../security/ports";
+import { sandbox } from "../../security/sandbox";
+import { offersTls, usesTls } from "../../security/stages";
 import { configFolder, databaseStage } from "../api";
 import {
   cacheSection,
@@ -12,14 +16,14 @@ import {
   uwsgiDropIn,
   uwsgiIni,
 } from "../oslo";
-import { hostUrl, dashboardUrl } from "../../core/url";
+import { dashboardUrl, localUrl, peerUrl, vipUrl } from "../../core/url";
 import { CREDENTIAL_KEYS, KEY_FOLDERS, keyFiles, keyParams, TOKEN_KEYS } from "./keys";
 
 const CONF = "/etc/keystone";
 
 /** This host's Keystone issues a token and accepts it. */
-const check: Check = (_cloud, host) => ({
-  params: { url: hostUrl(host.addresses.management, PORT) },
+const check: Check = (cloud, host) => ({
+  params: { url: localUrl(cloud, host, PORT) },
   secrets: ["keystone-admin"],
   verify: "keystone/verify.sh",
 });
@@ -46,7 +50,7 @@ export const keystone: Service = {
     "python3-sqlalchemy-ext",
   ],
   units: ["keystone.service"],
-  ports: [tcp(PORT, "Identity API")],
+  ports: [tcp(PORT, "Identity API", PROXIED)],
   frontends: [
     {
       name: "keystone",
@@ -55,6 +59,7 @@ export const keystone: Service = {
       vips: ["internal", "public"],
       mode: "http",
       check: "/healthcheck",
+      login: { path: "/(auth/+tokens|password)/*$", refused: 401 },
       slots: ({ keystone }) => keystone.processes * keystone.threads,
       endpoint: { type: "identity", description: "OpenStack Identity", path: "/v3" },
     },
@@ -93,7 +98,7 @@ export const keystone: Service = {
         "keystone",
         "keystone/bootstrap.sh",
         (cloud) => ({
-          credentials: cloud.secretVersions["keystone-credential"] ?? 1,
+          credentials: versionOf(cloud, "keystone-credential"),
           internal: keystoneUrl(cloud, "internal"),
           public: keystoneUrl(cloud, "public"),
           region: cloud.region,
@@ -108,9 +113,9 @@ export const keystone: Service = {
         ...withParams(check(cloud, host), {
           files: Object.keys(keystoneFiles(cloud, host)),
           others: otherControllers(cloud, host).map((address) =>
-            hostUrl(address, PORT, "/healthcheck"),
+            peerUrl(cloud, address, PORT, "/healthcheck"),
           ),
-          proxied: hostUrl(cloud.vips.internal, PORT, "/healthcheck"),
+          proxied: vipUrl(cloud, "internal", PORT, "/healthcheck"),
           units: ["keystone.service"],
           ...keyParams("use"),
         }),
@@ -118,6 +123,7 @@ export const keystone: Service = {
           "keystone/token-keys.sh",
           "lib/start-timers.sh",
           "lib/start-units.sh",
+          ...(offersTls(cloud) ? ["keystone/lockout.sh"] : []),
           "lib/await-proxy.sh",
         ],
       }),
@@ -134,9 +140,13 @@ export const keystone: Service = {
   },
 };
 
-function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFiles {
+function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses" | "name">): ServiceFiles {
   return {
-    [`${CONF}/keystone.conf`]: { content: keystoneConf(cloud), mode: "0640", group: "keystone" },
+    [`${CONF}/keystone.conf`]: {
+      content: keystoneConf(cloud, host),
+      mode: "0640",
+      group: "keystone",
+    },
     [`${CONF}/keystone-uwsgi.ini`]: {
       content: uwsgiIni({
         unit: "keystone",
@@ -150,15 +160,21 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses">): ServiceFile
       }),
     },
     [dropInPath("keystone")]: {
-      content: uwsgiDropIn("keystone", host, PORT, `${CONF}/keystone-uwsgi.ini`),
+      content: uwsgiDropIn(
+        "keystone",
+        listenAddress(cloud, host),
+        PORT,
+        `${CONF}/keystone-uwsgi.ini`,
+        ...sandbox(cloud, "keystone"),
+      ),
     },
   };
 }
 
-function keystoneConf(cloud: Cloud): IniSections {
+function keystoneConf(cloud: Cloud, host: Pick<Host, "name">): IniSections {
   const { keystone } = cloud;
   return {
-    cache: cacheSection(cloud),
+    cache: cacheSection(cloud, host),
     credential: { key_repository: CREDENTIAL_KEYS },
     database: databaseSection(cloud, "keystone"),
     fernet_tokens: {
@@ -177,6 +193,15 @@ function keystoneConf(cloud: Cloud): IniSections {
       ...(cloud.horizon.sessionMinutes > 60 && { expiration: 60 * cloud.horizon.sessionMinutes }),
       provider: "fernet",
     },
+    ...(usesTls(cloud) && {
+      // Audit events (CADF) of logins, and of changes to users, projects and roles, go to the log.
+      DEFAULT: { notification_opt_out: "identity.authenticate.pending" },
+      oslo_messaging_notifications: { driver: "log" },
+      security_compliance: {
+        lockout_duration: 60 * cloud.security.lockoutMinutes,
+        lockout_failure_attempts: cloud.security.lockoutFailures,
+      },
+    }),
     ...(cloud.openid && {
       auth: { methods: "password,token,oauth1,application_credential,openid" },
       federation: {

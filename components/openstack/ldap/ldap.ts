@@ -2,14 +2,14 @@ import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, osloValues, secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
-import { hostUrl } from "../../core/url";
+import { localUrl } from "../../core/url";
 import { KEYSTONE_PORT } from "../oslo";
 
 const FOLDER = "/etc/keystone/domains";
 const AUTHORITY = "/etc/keystone/ldap-authority.pem";
 
-const check: Check = ({ ldap }, { addresses }) => ({
-  params: { domain: ldap!.domain, identity: hostUrl(addresses.management, KEYSTONE_PORT, "/v3") },
+const check: Check = (cloud, host) => ({
+  params: { domain: cloud.ldap!.domain, identity: localUrl(cloud, host, KEYSTONE_PORT, "/v3") },
   secrets: ["keystone-admin"],
   verify: ["keystone/domain.sh", "ldap/verify.sh"],
 });

@@ -2,6 +2,7 @@ import { type Check, withParams } from "../../core/document";
 import { dropInPath, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
 import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
+import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { FILE_SYSTEM } from "../../shared/ceph-mds/ceph-mds";
 import { BACKEND } from "../manila/manila";
@@ -65,11 +66,11 @@ export const manilaShare: Service = {
   stages: {
     configure: {
       after: ["manila.configure", "ceph-client.configure"],
-      content: () => ({
+      content: ({ cloud }) => ({
         files: {
           ...keyOf("manila", "manila"),
           [CONF]: { content: SECTIONS, mode: "0640", group: "manila" },
-          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT) },
+          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT, ...trusting(cloud)) },
         },
       }),
     },

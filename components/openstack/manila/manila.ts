@@ -1,5 +1,5 @@
 import type { Service } from "../../core/service";
-import { hostUrl } from "../../core/url";
+import { localUrl } from "../../core/url";
 import { FILE_POOLS } from "../../shared/ceph-mds/ceph-mds";
 import { apiService } from "../api";
 import {
@@ -64,14 +64,14 @@ const api = apiService({
       enabled_share_protocols: "CEPHFS",
       host: host.name,
       state_path: "/var/lib/manila",
-      transport_url: transportUrl(cloud),
+      transport_url: transportUrl(cloud, "manila"),
       ...callTimeout(cloud),
     },
     database: databaseSection(cloud, "manila"),
     keystone_authtoken: authtokenSection(cloud, "manila"),
     oslo_concurrency: { lock_path: "/var/lib/manila" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
   }),
 });
@@ -93,9 +93,9 @@ export const manila: Service = {
         params: {
           identity: keystoneUrl(cloud, "internal"),
           name: BACKEND,
-          types: hostUrl(host.addresses.management, PORT, "/v2/types"),
+          types: localUrl(cloud, host, PORT, "/v2/types"),
         },
-        secrets: ["manila"],
+        secrets: ["keystone-admin"],
         script: "manila/share-type.sh",
       }),
     },

@@ -14,6 +14,6 @@ ensure_type() {
   grep -qxF "$(param name)" <<<"$found" || change "share type $(param name)" create_type
 }
 
-wait_for "$START_SECONDS" Keystone keystone_token "$(param identity)" manila manila service
+wait_for "$START_SECONDS" Keystone keystone_token "$(param identity)" admin keystone-admin admin
 wait_for "$START_SECONDS" "Manila's share types" types --output /dev/null
 with_cluster_lock share-type ensure_type

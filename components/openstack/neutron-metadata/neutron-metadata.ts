@@ -2,16 +2,19 @@ import type { Cloud } from "../../config";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import { dropInPath, secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
+import { identityFile, TRUST_CONTROLLERS } from "../../security/identities";
+import { usesTls } from "../../security/stages";
 import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
-import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { chassisOptions, clientPort } from "../ovn/connections";
+import { ovnProbeMs } from "../ovn/ovn";
 
 const CONF = "/etc/neutron/neutron_ovn_metadata_agent.ini";
 const UNIT = "neutron-ovn-metadata-agent";
 const PROGRAM = "/usr/local/lib/openstack-ha/metadata-agent.py";
 
-const check: Check = () => ({
-  params: { units: [`${UNIT}.service`] },
+const check: Check = (cloud) => ({
+  params: { port: clientPort(cloud, "chassis"), units: [`${UNIT}.service`] },
   verify: "neutron-metadata/verify.sh",
 });
 
@@ -46,8 +49,8 @@ export const neutronMetadata: Service = {
   needs: ["ovn-chassis", "nova"],
   stages: {
     configure: {
-      content: ({ cloud }) => ({
-        files: metadataFiles(cloud),
+      content: ({ cloud, host }) => ({
+        files: { ...metadataFiles(cloud), ...identityFile(cloud, host, "host", "neutron") },
         directories: {
           ...configFolder("neutron"),
           "/var/lib/neutron/tmp": { owner: "neutron", group: "neutron", mode: "0750" },
@@ -71,12 +74,16 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
           metadata_proxy_shared_secret: secret("neutron-metadata"),
           metadata_workers: 1,
           nova_metadata_host: cloud.vips.internal,
+          ...(usesTls(cloud) && {
+            auth_ca_cert: TRUST_CONTROLLERS,
+            nova_metadata_protocol: "https",
+          }),
           state_path: "/var/lib/neutron",
         },
         agent: { root_helper: "sudo neutron-rootwrap /etc/neutron/rootwrap.conf" },
         oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },
         ovn: {
-          ovn_sb_connection: ovnDatabase(cloud, "sb"),
+          ...chassisOptions(cloud, "neutron"),
           ovsdb_probe_interval: ovnProbeMs(cloud),
         },
         ovs: { ovsdb_connection: "unix:/run/openvswitch/db.sock" },

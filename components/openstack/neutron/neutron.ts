@@ -2,16 +2,20 @@ import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
+import { usesTls } from "../../security/stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
 import {
   accountSection,
   authtokenSection,
   databaseSection,
+  policyPath,
   rabbitSection,
   transportUrl,
 } from "../oslo";
-import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { ovnOptions } from "../ovn/connections";
+import { ovnProbeMs } from "../ovn/ovn";
+import { neutronPolicy } from "./policy";
 import { tempest } from "./tempest";
 
 export const NEUTRON_PORT = 9696;
@@ -52,6 +56,9 @@ export const neutron: Service = apiService({
       },
     },
   ],
+  hasCertificate: true,
+  files: neutronPolicy,
+  paths: [policyPath("neutron")],
   daemonsWithoutUnit: ["neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   restarts: {
     what: "Neutron's workers",
@@ -82,21 +89,24 @@ export const neutron: Service = apiService({
       // A server starts when Nova hears that its port is up. The default pauses for 2 s after each message.
       send_events_interval: 0,
       service_plugins: "ovn-router,port_forwarding,qos,trunk",
-      transport_url: transportUrl(cloud),
+      transport_url: transportUrl(cloud, "neutron"),
     },
     database: databaseSection(cloud, "neutron"),
     ...(hasDesignate(cloud) && {
       designate: {
-        ...accountSection(cloud, "neutron"),
+        ...accountSection(cloud, usesTls(cloud) ? "designate" : "neutron"),
         allow_reverse_dns_lookup: true,
         url: vipUrl(cloud, "internal", DESIGNATE_PORT, "/v2"),
       },
     }),
     keystone_authtoken: authtokenSection(cloud, "neutron"),
-    nova: { ...accountSection(cloud, "nova"), endpoint_type: "internal" },
+    nova: {
+      ...accountSection(cloud, usesTls(cloud) ? "neutron" : "nova"),
+      endpoint_type: "internal",
+    },
     oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     placement: { ...accountSection(cloud, "placement"), endpoint_type: "internal" },
   }),
@@ -137,8 +147,7 @@ function ml2Conf(cloud: Cloud): IniSections {
       mac_binding_age_threshold: 300,
       ovn_l3_scheduler: "leastloaded",
       ovn_metadata_enabled: true,
-      ovn_nb_connection: ovnDatabase(cloud, "nb"),
-      ovn_sb_connection: ovnDatabase(cloud, "sb"),
+      ...ovnOptions(cloud, "neutron"),
       ovsdb_probe_interval: ovnProbeMs(cloud),
     },
     securitygroup: { enable_security_group: true },

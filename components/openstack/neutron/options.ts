@@ -11,7 +11,7 @@ import {
   plainName,
   text,
 } from "../../config/primitives";
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 const neutron = z
   .strictObject({
@@ -133,6 +133,6 @@ export const options = {
       )
       .default([]),
   },
-  secrets: account("neutron", "Neutron"),
+  secrets: accountWithBus("neutron", "Neutron"),
   connections: ({ api, daemon }) => api + 2 * daemon,
 } satisfies ServiceOptions;

@@ -2,7 +2,9 @@
 # nova-compute, configure: the account that guests move through is let in with the key of the other compute hosts.
 
 keys=/var/lib/nova/.ssh/authorized_keys
-wanted="restrict $(ssh-keygen -y -f "$(secret_file ssh-nova)" </dev/null | cut -d' ' -f1,2)"
+entry() { echo "restrict $(ssh-keygen -y -f "$(secret_file "$1")" </dev/null | cut -d' ' -f1,2)"; }
+wanted=$(entry ssh-nova)
+! has_secret other-ssh-nova || wanted+=$'\n'$(entry other-ssh-nova)
 
 write_keys() { write_as nova "$keys" <<<"$wanted"; }
 

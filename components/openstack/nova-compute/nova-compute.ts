@@ -9,13 +9,16 @@ import {
 } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
-import { type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { others } from "../../secrets/versions";
+import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
+import { usesTls } from "../../security/stages";
 import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { computeSections } from "../nova/groups";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
 import { disksOf, hostsAlike, diskOptions, plannedDisks, disksByHost } from "./disks";
-import { dropIn, keystoneUrl, PERSISTENT } from "../oslo";
+import { COMPUTE_ACCOUNT, dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
 import { url, vipUrl } from "../../core/url";
@@ -24,6 +27,7 @@ import { reserved } from "./reserve";
 import { awaitEvacuation } from "../instance-ha/instance-ha";
 import { isLeaving } from "../../config/storage";
 import { clusterOf } from "../../shared/ceph-client/cluster";
+import { QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
@@ -48,9 +52,15 @@ function isDrained({ state }: Pick<HostConfig, "state">): boolean {
   return state === "drained";
 }
 
+/** For its steps. Only an administrator can move the servers of all projects. */
+function accountOf(cloud: Cloud, host: Pick<HostConfig, "state">): string {
+  return usesTls(cloud) && !isDrained(host) ? COMPUTE_ACCOUNT : "nova";
+}
+
 /** libvirt answers, and Nova can put guests here; or, of a drained host, it has none and gets none. */
 const check: Check = (cloud, host) => ({
   params: {
+    account: accountOf(cloud, host),
     compute: vipUrl(cloud, "internal", NOVA_PORT, "/v2.1"),
     identity: keystoneUrl(cloud, "internal"),
     placement: vipUrl(cloud, "internal", PLACEMENT_PORT),
@@ -61,7 +71,7 @@ const check: Check = (cloud, host) => ({
         ? ["nova-compute.service"]
         : COMPUTE_UNITS,
   },
-  secrets: ["nova"],
+  secrets: [accountOf(cloud, host)],
   verify: "nova-compute/verify.sh",
 });
 
@@ -103,6 +113,7 @@ export const novaCompute: Service = {
   health: "libvirt answers, and Nova counts the service as up",
   memoryMiB: 650,
   operations: {
+    notices: { script: "nova-compute/notices.sh" },
     update: { units: ["libvirtd.service", "nova-compute.service"], movesServers: true },
   },
   packages: ["nova-compute", "nova-compute-kvm"],
@@ -110,10 +121,29 @@ export const novaCompute: Service = {
   units: UNITS,
   disabled: ["iscsid.socket", "open-iscsi.service", "virtlockd-admin.socket", "virtlockd.socket"],
   ports: [
-    { ...tcp(5900, "consoles (VNC), up to 6900, for the proxies"), last: 6900 },
-    { ...tcp(49152, "live migration, up to 49215"), last: 49215 },
+    {
+      ...tcp(
+        5900,
+        "consoles (VNC), up to 6900, for the proxies",
+        encrypted("TLS, a host's certificate"),
+      ),
+      last: 6900,
+    },
+    {
+      ...tcp(49152, "live migration, up to 49215", encrypted("TLS, a host's certificate")),
+      from: ["compute"],
+      last: 49215,
+    },
   ],
   impacts: [
+    {
+      files: [`${QEMU_TLS}/*`],
+      how: "reloads",
+      what: "the consoles' certificate",
+      turns: false,
+      notice: "nobody",
+      apiCallsMayFail: false,
+    },
     {
       files: ["/etc/libvirt/qemu.conf", HOOK],
       how: "restarts",
@@ -131,6 +161,8 @@ export const novaCompute: Service = {
         MIGRATION_KEY,
         PROGRAM,
         SNAPSHOTS,
+        ...boundedPaths("libvirtd"),
+        ...boundedPaths("nova-compute"),
       ],
       how: "restarts",
       what: "nova-compute",
@@ -152,7 +184,7 @@ export const novaCompute: Service = {
   stages: {
     configure: {
       content: (target) => ({
-        files: novaComputeFiles(target),
+        files: { ...novaComputeFiles(target), ...qemuTlsFiles(target) },
         directories: {
           ...configFolder("nova"),
           "/var/lib/nova/tmp": { owner: "nova", group: "nova", mode: "0750" },
@@ -162,7 +194,7 @@ export const novaCompute: Service = {
         // Where an earlier version kept the key.
         absent: ["/etc/nova/migration/id_ed25519"],
         script: "nova-compute/configure.sh",
-        secrets: ["ssh-nova"],
+        secrets: ["ssh-nova", ...others(target.cloud, "ssh-nova")],
       }),
     },
     start: {
@@ -184,8 +216,8 @@ function start(target: Target): StepContent {
       reason: DRAINED,
       secret: cloud.ceph.enabled ? uuidFor(cloud, "ceph-cinder") : "",
     }),
-    secrets: [...(cloud.ceph.enabled ? ["ceph-cinder"] : []), "nova"],
-    script: "nova-compute/start.sh",
+    secrets: [...(cloud.ceph.enabled ? ["ceph-cinder"] : []), accountOf(cloud, host)],
+    script: ["nova-compute/start.sh", ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : [])],
   };
 }
 
@@ -206,13 +238,17 @@ function novaComputeFiles(target: Target): ServiceFiles {
   const { cloud, host } = target;
   return {
     ...cephKeyring(cloud, host),
+    ...boundedFolder(cloud, "libvirtd", "/var/lib/libvirt/qemu/save", "libvirt-qemu"),
+    // Local disks are based on the images there.
+    ...(disksOf(cloud, host).startsWith("rbd:") &&
+      boundedFolder(cloud, "nova-compute", "/var/lib/nova/instances/_base", "nova")),
     [confPath(host)]: {
       content: merged([novaComputeConf(target), computeSections(cloud, host)]),
       mode: "0640",
       group: "nova",
       options: NOVA_OPTIONS,
     },
-    "/etc/libvirt/qemu.conf": { content: qemuConf(host), mode: "0600" },
+    "/etc/libvirt/qemu.conf": { content: qemuConf(host, qemuTls(target)), mode: "0600" },
     ...(inUserspace(cloud) ? { [HOOK]: { content: PORT_AGAIN, mode: "0755" } } : {}),
     [MIGRATION_KEY]: { content: secret("ssh-nova"), mode: "0600", owner: "nova", group: "nova" },
     [DISKS]: { content: disksFile(cloud) },
@@ -226,6 +262,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
         "nova-compute",
         `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
+        ...trusting(cloud),
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
         ...(cloud.ceph.enabled
           ? [
@@ -266,15 +303,16 @@ const guestsOrder = ({ roles }: Pick<Host, "roles">): string =>
   );
 
 /** What a guest has to be kept apart with, where the host can do it. */
-function qemuConf(host: Pick<Host, "confinesGuests">): string {
+function qemuConf(host: Pick<Host, "confinesGuests">, tls: readonly string[]): string {
   return host.confinesGuests
-    ? lines('user = "libvirt-qemu"')
+    ? lines('user = "libvirt-qemu"', ...tls)
     : lines(
         // A system container has no cgroups, namespaces or labels of its own to give to a guest.
         "cgroup_controllers = []",
         "namespaces = []",
         "remember_owner = 0",
         'security_driver = "none"',
+        ...tls,
       );
 }
 
@@ -310,7 +348,7 @@ function novaComputeConf(target: Target): IniSections {
   const { cloud, host } = target;
   const { management } = host.addresses;
   const { cpus, memoryMiB } = reserved(cloud, host, target.services);
-  const common = commonSections(cloud, host);
+  const common = commonSections(cloud, host, usesTls(cloud) ? COMPUTE_ACCOUNT : undefined);
   return {
     ...common,
     DEFAULT: {
@@ -339,6 +377,7 @@ function novaComputeConf(target: Target): IniSections {
       live_migration_inbound_addr: management,
       // Slows down a server that changes its memory faster than the network copies it.
       live_migration_permit_auto_converge: true,
+      ...(usesTls(cloud) && { live_migration_with_native_tls: true }),
       live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
       ...(cloud.ceph.enabled && {
         rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
@@ -351,6 +390,10 @@ function novaComputeConf(target: Target): IniSections {
       virt_type: cloud.nova.virtType,
     },
     workarounds: {
+      // Then a host with local disks gets no more servers than fit beside their images.
+      ...(usesTls(cloud) && {
+        reserve_disk_resource_for_image_cache: !disksOf(cloud, host).startsWith("rbd:"),
+      }),
       // Else a server that was evacuated can't move back: its old folder is in the way.
       ensure_libvirt_rbd_instance_dir_cleanup: true,
     },

@@ -92,6 +92,7 @@ export const options = {
       .default([]),
   },
   secrets: {
+    "nova-compute": { kind: "password", meaning: "the compute hosts' account in Keystone" },
     "ssh-nova": {
       kind: "ssh",
       meaning: "key that compute hosts reach each other with when a guest moves",

@@ -6,7 +6,7 @@ compute=$(param compute)
 
 # nova_api: a token for the functions below. They read answers as of Nova 2.95, where evacuated servers arrive stopped.
 nova_api() {
-  keystone_token "$(param identity)" nova nova service || return 1
+  keystone_token "$(param identity)" "$(param account)" "$(param account)" service || return 1
   printf 'header = "X-OpenStack-Nova-API-Version: 2.95"\n' >>"$STEP_DIR/token"
 }
 

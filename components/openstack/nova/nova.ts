@@ -2,6 +2,8 @@ import { type Cloud, hostsWith } from "../../config";
 import type { Host } from "../../hosts/host";
 import { type IniSections, merged, secret } from "../../core/render";
 import type { Service } from "../../core/service";
+import { listenAddress } from "../../security/ports";
+import { offersTls } from "../../security/stages";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";
@@ -9,16 +11,17 @@ import {
   accountSection,
   authtokenSection,
   cacheSection,
+  callTimeout,
   databaseSection,
   keyManagerSections,
   keystoneUrl,
+  policyPath,
   rabbitSection,
   serviceUserSection,
   transportUrl,
-  callTimeout,
 } from "../oslo";
-import { ovnDatabase } from "../ovn/ovn";
-import { hostUrl, vipUrl } from "../../core/url";
+import { localUrl, vipUrl } from "../../core/url";
+import { accessFiles, consoleTls, EVENTS_PATCH } from "./access";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { operations } from "./operations";
@@ -52,6 +55,7 @@ const service = apiService({
         program: "nova-api-wsgi",
         preload: ["nova.api.openstack.compute.wsgi"],
         threads: 1,
+        patch: (cloud) => (offersTls(cloud) ? EVENTS_PATCH : undefined),
         minProcesses: (cloud) => cloud.nova.minApiProcesses,
       },
     },
@@ -80,6 +84,10 @@ const service = apiService({
       patient: true,
     },
   ],
+  hasCertificate: true,
+  needsAdmin: "controllers evacuate servers and swap their volumes with it",
+  files: accessFiles,
+  paths: [EVENTS_PATCH, policyPath("nova")],
   daemons: ["nova-conductor", "nova-novncproxy", "nova-scheduler"],
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",
@@ -95,14 +103,13 @@ const service = apiService({
   start: (cloud, host) => ({
     params: {
       // This host's own: HAProxy may not have found it yet.
-      compute: hostUrl(host.addresses.management, NOVA_PORT, "/v2.1"),
+      compute: localUrl(cloud, host, NOVA_PORT, "/v2.1"),
       computes: hostsWith(cloud, "compute").map(({ name }) => name),
       // In the order of `computes`.
       disks: hostsWith(cloud, "compute").map((each) => disksOf(cloud, each)),
       identity: keystoneUrl(cloud, "internal"),
       network: vipUrl(cloud, "internal", NEUTRON_PORT),
       rbd_options: rbdOptions(cloud),
-      southbound: ovnDatabase(cloud, "sb"),
     },
     secrets: ["nova"],
   }),
@@ -119,7 +126,7 @@ const service = apiService({
         list_records_by_skipping_down_cells: false,
       },
       api_database: databaseSection(cloud, "nova", "nova_api"),
-      cache: cacheSection(cloud),
+      cache: cacheSection(cloud, host),
       conductor: { workers: cloud.workers.rpc },
       database: databaseSection(cloud, "nova"),
       keystone_authtoken: authtokenSection(cloud, "nova"),
@@ -139,7 +146,8 @@ const service = apiService({
       },
       vnc: {
         enabled: true,
-        novncproxy_host: host.addresses.management,
+        ...consoleTls(cloud),
+        novncproxy_host: listenAddress(cloud, host),
         novncproxy_port: CONSOLE_PORT,
       },
     };
@@ -154,10 +162,11 @@ export const nova: Service = {
   stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
 };
 
-/** The sections that controllers and compute hosts share. */
+/** The sections that controllers and compute hosts share. @param account For all requests, instead of that of each service. */
 export function commonSections(
   cloud: Cloud,
   host: Pick<Host, "addresses" | "name">,
+  account?: string,
 ): Record<"DEFAULT" | "neutron", IniSections[string]> & Record<string, IniSections[string]> {
   return {
     ...keyManagerSections(cloud),
@@ -168,21 +177,21 @@ export function commonSections(
       host: host.name,
       my_ip: host.addresses.management,
       state_path: "/var/lib/nova",
-      transport_url: transportUrl(cloud),
+      transport_url: transportUrl(cloud, "nova"),
       ...callTimeout(cloud),
     },
     cinder: {
-      ...accountSection(cloud, "cinder"),
+      ...accountSection(cloud, account ?? "cinder"),
       catalog_info: "volumev3::internalURL",
       os_region_name: cloud.region,
     },
     glance: { region_name: cloud.region, valid_interfaces: "internal" },
-    neutron: { ...accountSection(cloud, "neutron"), valid_interfaces: "internal" },
+    neutron: { ...accountSection(cloud, account ?? "neutron"), valid_interfaces: "internal" },
     oslo_concurrency: { lock_path: "/var/lib/nova/tmp" },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
-    placement: { ...accountSection(cloud, "placement"), valid_interfaces: "internal" },
-    service_user: serviceUserSection(cloud, "nova"),
+    oslo_messaging_rabbit: rabbitSection(cloud),
+    placement: { ...accountSection(cloud, account ?? "placement"), valid_interfaces: "internal" },
+    service_user: serviceUserSection(cloud, account ?? "nova"),
     spice: { enabled: false },
     // During an upgrade, the new controllers speak the protocol of the oldest compute host.
     upgrade_levels: { compute: "auto" },

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { integer } from "../../config/primitives";
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 const USUAL_PROCESSES = 5;
 
@@ -42,7 +42,7 @@ const nova = z
 
 export const options = {
   blocks: { nova: nova.prefault({}) },
-  secrets: account("nova", "Nova"),
+  secrets: accountWithBus("nova", "Nova"),
   // Two APIs use Nova's own database and two cells. Conductor and scheduler use two databases, the console proxy one.
   connections: ({ api, daemon }, settings: { nova: z.output<typeof nova> }) =>
     3 * (2 * api + Math.max(0, settings.nova.minApiProcesses - USUAL_PROCESSES)) + 5 * daemon,

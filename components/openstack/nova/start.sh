@@ -141,7 +141,7 @@ forget() {
   [[ -z $provider ]] || as nova nova-manage placement audit --delete --resource_provider "$provider" </dev/null || (($? == 4)) ||
     fail "expected Placement to have no allocations on $1, got an error from nova-manage placement audit. Fix: see the log"
   # A host that was drained has removed itself already.
-  ovn-sbctl --timeout 30 --db "$(param southbound)" --if-exists chassis-del "$1" -- --if-exists destroy Chassis_Private "$1" ||
+  ovn-sbctl --timeout 30 --no-leader-only --if-exists chassis-del "$1" -- --if-exists destroy Chassis_Private "$1" ||
     fail "expected OVN to forget the chassis $1, got an error from ovn-sbctl. Fix: see the log"
   # Neutron's workers keep its agents in memory.
   agents=$(api "$network/v2.0/agents?host=$1&fields=id" | jq -r '.agents[].id') ||

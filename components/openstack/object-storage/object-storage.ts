@@ -1,10 +1,11 @@
 import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, programUnit, secret, unitPath } from "../../core/render";
-import { type Service, tcp } from "../../core/service";
-import { hostUrl, vipUrl } from "../../core/url";
+import { PROXIED, type Service, tcp } from "../../core/service";
+import { localUrl, peerUrl, vipUrl } from "../../core/url";
+import { listenAddress } from "../../security/ports";
 import { cephConf } from "../../shared/ceph-client/ceph-client";
-import { KEYSTONE_PORT, keystoneUrl } from "../oslo";
+import { KEYSTONE_PORT, keystoneUrl, loginOf } from "../oslo";
 import { tempest } from "./tempest";
 
 const NAME = "object-storage";
@@ -24,12 +25,10 @@ const POOLS = [
   ),
 ];
 
-const health = (address: string): string => hostUrl(address, PORT, HEALTH);
-
-const check: Check = (_, { addresses }) => ({
+const check: Check = (cloud, host) => ({
   params: {
     units: [`${UNIT}.service`],
-    urls: [health(addresses.management)],
+    urls: [localUrl(cloud, host, PORT, HEALTH)],
   },
   verify: "lib/verify-api.sh",
 });
@@ -51,7 +50,8 @@ export const objectStorage: Service = {
   packages: ["radosgw"],
   ownUnits: [`${UNIT}.service`],
   masked: ["radosgw.service"],
-  ports: [tcp(PORT, "S3 and Swift APIs")],
+  ports: [tcp(PORT, "S3 and Swift APIs", PROXIED)],
+  needsAdmin: "it reads users' keys for S3 from Keystone",
   frontends: [
     {
       name: NAME,
@@ -95,7 +95,7 @@ export const objectStorage: Service = {
     configure: {
       content: ({ cloud, host }) => ({
         files: {
-          [CONF]: { content: conf(cloud, host.addresses.management), mode: "0600" },
+          [CONF]: { content: conf(cloud, listenAddress(cloud, host)), mode: "0600" },
           [unitPath(UNIT)]: {
             content: programUnit(
               "Ceph's gateway for S3 and Swift",
@@ -114,7 +114,9 @@ export const objectStorage: Service = {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
           files: FILES,
-          others: otherControllers(cloud, host).map(health),
+          others: otherControllers(cloud, host).map((address) =>
+            peerUrl(cloud, address, PORT, HEALTH),
+          ),
         }),
         script: "lib/start-units.sh",
       }),
@@ -146,9 +148,9 @@ function conf(cloud: Cloud, address: string): IniSections {
       rgw_keystone_accepted_admin_roles: ADMIN_ROLE,
       rgw_keystone_accepted_roles: "admin, member",
       rgw_keystone_admin_domain: "Default",
-      rgw_keystone_admin_password: secret(NAME),
+      rgw_keystone_admin_password: loginOf(cloud, NAME).password,
       rgw_keystone_admin_project: "service",
-      rgw_keystone_admin_user: NAME,
+      rgw_keystone_admin_user: loginOf(cloud, NAME).username,
       rgw_keystone_api_version: 3,
       // Each project has its own names for buckets.
       rgw_keystone_implicit_tenants: true,

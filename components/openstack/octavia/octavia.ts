@@ -10,7 +10,8 @@ import {
   rabbitSection,
   transportUrl,
 } from "../oslo";
-import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { ovnOptions } from "../ovn/connections";
+import { ovnProbeMs } from "../ovn/ovn";
 import { tempest } from "./tempest";
 import { unfinished } from "./unfinished";
 
@@ -42,6 +43,8 @@ const api = apiService({
       },
     },
   ],
+  hasCertificate: true,
+  needsAdmin: "it changes the ports and floating IPs of all projects",
   daemons: ["octavia-driver-agent", "octavia-housekeeping"],
   // All its units share /run/octavia, which has the agent's sockets. systemd would delete it when any of them stops.
   unitOptions: ["RuntimeDirectoryPreserve=yes"],
@@ -62,7 +65,7 @@ const api = apiService({
   schema: ["octavia-db-manage upgrade head"],
   options: { namespaces: ["octavia"], unlisted: ["neutron", "ovn", "service_auth"] },
   conf: (cloud) => ({
-    DEFAULT: { transport_url: transportUrl(cloud) },
+    DEFAULT: { transport_url: transportUrl(cloud, "octavia") },
     api_settings: {
       default_provider_driver: "ovn",
       enabled_provider_drivers: "ovn:OVN",
@@ -79,11 +82,10 @@ const api = apiService({
       valid_interfaces: "internal",
     },
     oslo_messaging_notifications: { driver: "noop" },
-    oslo_messaging_rabbit: rabbitSection(),
+    oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     ovn: {
-      ovn_nb_connection: ovnDatabase(cloud, "nb"),
-      ovn_sb_connection: ovnDatabase(cloud, "sb"),
+      ...ovnOptions(cloud, "octavia"),
       ovsdb_probe_interval: ovnProbeMs(cloud),
     },
     service_auth: accountSection(cloud, "octavia"),

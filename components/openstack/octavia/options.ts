@@ -1,7 +1,7 @@
-import { account, type ServiceOptions } from "../../config/service-options";
+import { accountWithBus, type ServiceOptions } from "../../config/service-options";
 
 export const options = {
   optional: "load balancers",
-  secrets: account("octavia", "Octavia"),
+  secrets: accountWithBus("octavia", "Octavia"),
   connections: ({ api, daemon }) => api + 2 * daemon,
 } satisfies ServiceOptions;

@@ -1,6 +1,8 @@
 import type { Cloud, HostConfig } from "../../config";
 import { lines, secret } from "../../core/render";
 import { vipUrl } from "../../core/url";
+import { listenAddress } from "../../security/ports";
+import { offersTls } from "../../security/stages";
 import { KEYSTONE_PORT } from "../oslo";
 
 /** An Apache of its own, in which mod_auth_openidc passes a user's claims to a Keystone. */
@@ -23,7 +25,7 @@ export function loginPaths({ openid }: Cloud): Record<"browser" | "redirect" | "
 export const discoveryUrl = ({ openid }: Cloud): string =>
   `${openid!.issuer.replace(/\/$/, "")}/.well-known/openid-configuration`;
 
-export function apacheConf(cloud: Cloud, { addresses }: HostConfig): string {
+export function apacheConf(cloud: Cloud, host: HostConfig): string {
   const { authority, cliClientId, clientId, scopes } = cloud.openid!;
   const { browser, redirect, token } = loginPaths(cloud);
   const location = (path: string, ...rules: string[]): string[] => [
@@ -36,7 +38,7 @@ export function apacheConf(cloud: Cloud, { addresses }: HostConfig): string {
       (name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`,
     ),
     `ServerName ${UNIT}`,
-    `Listen ${addresses.management}:${PORT}`,
+    `Listen ${listenAddress(cloud, host)}:${PORT}`,
     "User keystone",
     "Group keystone",
     `DefaultRuntimeDir /run/${UNIT}`,
@@ -59,7 +61,7 @@ export function apacheConf(cloud: Cloud, { addresses }: HostConfig): string {
     `OIDCClientSecret ${secret("openid-client")}`,
     `OIDCScope "${[...new Set(["openid", ...scopes])].join(" ")}"`,
     `OIDCRedirectURI ${vipUrl(cloud, "public", KEYSTONE_PORT, redirect)}`,
-    ...(cloud.tls ? ["OIDCXForwardedHeaders X-Forwarded-Proto"] : []),
+    ...(cloud.tls || offersTls(cloud) ? ["OIDCXForwardedHeaders X-Forwarded-Proto"] : []),
     // Any controller can finish a login that another has begun.
     `OIDCCryptoPassphrase ${secret("openid-cookies")}`,
     "OIDCSessionType client-cookie",

@@ -1,18 +1,19 @@
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { programUnit, unitPath } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
-import { hostUrl } from "../../core/url";
+import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
+import { localUrl } from "../../core/url";
+import { sandbox } from "../../security/sandbox";
 import { KEYSTONE_PORT } from "../oslo";
 import { apacheConf, AUTHORITY, DISCOVERED, discoveryUrl, loginPaths, PORT, UNIT } from "./apache";
 
 const CONF = "/etc/keystone/openid-apache.conf";
 const FILES = [AUTHORITY, CONF, "/etc/keystone/keystone.conf", unitPath(UNIT)];
 
-const check: Check = (_cloud, { addresses }) => ({
+const check: Check = (cloud, host) => ({
   params: {
     units: [`${UNIT}.service`],
-    urls: [hostUrl(addresses.management, PORT, "/healthcheck")],
+    urls: [localUrl(cloud, host, PORT, "/healthcheck")],
   },
   verify: "lib/verify-api.sh",
 });
@@ -32,7 +33,7 @@ export const openid: Service = {
   memoryMiB: 150,
   packages: ["apache2-bin", "libapache2-mod-auth-openidc", "libapache2-mod-wsgi-py3"],
   ownUnits: [`${UNIT}.service`],
-  ports: [tcp(PORT, "login by OpenID, for HAProxy")],
+  ports: [tcp(PORT, "login by OpenID, for HAProxy", PROXIED)],
   frontends: [
     {
       name: "openid",
@@ -70,7 +71,7 @@ export const openid: Service = {
           discovery: discoveryUrl(cloud),
           domain: cloud.openid!.name,
           files: [...FILES, DISCOVERED],
-          identity: hostUrl(host.addresses.management, KEYSTONE_PORT, "/v3"),
+          identity: localUrl(cloud, host, KEYSTONE_PORT, "/v3"),
           minutes: 60 * cloud.openid!.membershipHours,
           rules: JSON.stringify(rules(cloud)),
         }),
@@ -92,6 +93,7 @@ function files(cloud: Cloud, host: HostConfig): ServiceFiles {
         `RuntimeDirectory=${UNIT}`,
         // For QUOTED.apache.
         "Environment=NOTHING= LANG=C.UTF-8",
+        ...sandbox(cloud, "keystone"),
       ),
     },
     ...(authority && { [AUTHORITY]: { content: authority } }),

@@ -2,8 +2,11 @@ import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { lines } from "../../core/render";
-import { type Service, type ServiceFiles, udp } from "../../core/service";
-import { ovnDatabase, ovnProbeMs } from "../ovn/ovn";
+import { inClear, type Service, type ServiceFiles, udp } from "../../core/service";
+import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
+import { offersTls, usesTls } from "../../security/stages";
+import { ovnDatabase } from "../ovn/connections";
+import { ovnProbeMs } from "../ovn/ovn";
 import { hasOwnEndpoints, tunnelEndpoint } from "../../hosts/peers";
 import {
   ENDPOINT,
@@ -57,8 +60,17 @@ export const ovnChassis: Service = {
     "ovs-record-hostname.service",
   ],
   ports: [
-    { ...udp(6081, "Geneve, on the tunnel network"), peers: "tunnel" },
-    { ...udp(3784, "BFD, in the tunnels"), listens: false },
+    {
+      ...udp(
+        6081,
+        "Geneve, on the tunnel network",
+        inClear(
+          "it carries the packets of tenants, who encrypt what they need to. IPsec would cost much of the throughput",
+        ),
+      ),
+      peers: "tunnel",
+    },
+    { ...udp(3784, "BFD, in the tunnels", inClear("it is inside Geneve")), listens: false },
   ],
   impacts: [
     {
@@ -99,7 +111,11 @@ export const ovnChassis: Service = {
   stages: {
     configure: {
       content: ({ cloud, host }) => ({
-        files: { ...chassisFiles(cloud, host), ...providerFiles(cloud, host) },
+        files: {
+          ...chassisFiles(cloud, host),
+          ...providerFiles(cloud, host),
+          ...connectionFiles(cloud, host),
+        },
         // Its name until 0.3.1.
         ...(ownPort(host) ? { absent: [networkFile(ownPort(host)!)] } : {}),
       }),
@@ -110,7 +126,7 @@ export const ovnChassis: Service = {
           ...chassisParams(cloud, host),
           files: Object.keys(chassisFiles(cloud, host)),
         }),
-        script: "ovn-chassis/start.sh",
+        script: ["ovn-chassis/start.sh", ...(usesTls(cloud) ? ["ovn-chassis/connections.sh"] : [])],
       }),
     },
   },
@@ -151,16 +167,35 @@ function chassisParams(
     "ovn-encap-ip": tunnelEndpoint(cloud, host).address,
     "ovn-encap-type": "geneve",
     "ovn-remote-probe-interval": String(ovnProbeMs(cloud)),
-    "ovn-remote": ovnDatabase(cloud, "sb"),
+    "ovn-remote": ovnDatabase(cloud, "chassis"),
     "system-id": host.name,
   };
   return {
     external_ids: Object.entries(ids).map(([key, value]) => `${key}=${value}`),
+    certificates: offersTls(cloud)
+      ? [identityPath("host"), identityPath("host"), TRUST_CONTROLLERS]
+      : [],
+    ...(usesTls(cloud) && { connections: cloud.security.connectionsPerPort }),
     management: host.addresses.management,
     mtu: cloud.networks.tunnel.mtu,
     uplink_files: needsUplink(cloud, host) ? UPLINK_FILES : [],
     tunnel_nic: tunnelNic(cloud, host),
     tunnel_parent: host.nics.tunnel,
+  };
+}
+
+/** The kernel's table has the connections of servers, and those of the host itself. A container can't change it. */
+function connectionFiles(cloud: Cloud, { confinesGuests }: Host): ServiceFiles {
+  if (!usesTls(cloud) || inUserspace(cloud) || !confinesGuests) return {};
+  const most = 20 * cloud.security.connectionsPerPort;
+  return {
+    "/etc/modules-load.d/openstack-ha-connections.conf": { content: lines("nf_conntrack") },
+    "/etc/sysctl.d/90-openstack-ha-connections.conf": {
+      content: lines(
+        `net.netfilter.nf_conntrack_buckets = ${Math.ceil(most / 2)}`,
+        `net.netfilter.nf_conntrack_max = ${most}`,
+      ),
+    },
   };
 }
 

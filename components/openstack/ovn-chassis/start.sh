@@ -91,6 +91,10 @@ if ((${#uplink_files[@]} == 0)) && systemctl is-enabled --quiet "$uplink" 2>/dev
   change "stopped $uplink" systemctl disable --quiet --now "$uplink"
 fi
 
+mapfile -t certificates < <(param certificates)
+((${#certificates[@]} == 0)) || [[ $(ovs-vsctl --timeout 10 get-ssl | sed -n '1,3s/.*: //p') == "$(param certificates)" ]] ||
+  change "certificates" ovs-vsctl --timeout 10 set-ssl "${certificates[@]}"
+
 external_ids() {
   local each=$1
   if [[ -n ${each#*=} ]]; then

@@ -8,6 +8,8 @@ NOTE=openstack-ha-ovn-founder
 NOBODY='they exist'
 declare -A NAME=([nb]=OVN_Northbound [sb]=OVN_Southbound)
 mapfile -t others < <(param others)
+mapfile -t tls < <(param tls)
+protocol=$(param protocol)
 
 file() { printf '/var/lib/ovn/ovn%s_db.db\n' "$1"; }
 note() { crm_attribute --type crm_config --name "$NOTE" "$@"; }
@@ -18,7 +20,7 @@ create() {
   [[ -e $content ]] || content=$SCHEMAS/ovn-$db.ovsschema
   new=$(file "$db").new
   rm -f "$new"
-  ovsdb-tool --election-timer="$(param election_ms)" create-cluster "$new" "$content" "tcp:$(param address):$(param "raft_$db")"
+  ovsdb-tool --election-timer="$(param election_ms)" create-cluster "$new" "$content" "$protocol:$(param address):$(param "raft_$db")"
   mv "$new" "$(file "$db")"
 }
 
@@ -26,8 +28,8 @@ join() {
   local db=$1 new other remotes=()
   new=$(file "$db").new
   rm -f "$new"
-  for other in "${others[@]}"; do remotes+=("tcp:$other:$(param "raft_$db")"); done
-  ovsdb-tool join-cluster "$new" "${NAME[$db]}" "tcp:$(param address):$(param "raft_$db")" "${remotes[@]}"
+  for other in "${others[@]}"; do remotes+=("$protocol:$other:$(param "raft_$db")"); done
+  ovsdb-tool join-cluster "$new" "${NAME[$db]}" "$protocol:$(param address):$(param "raft_$db")" "${remotes[@]}"
   mv "$new" "$(file "$db")"
 }
 
@@ -36,7 +38,7 @@ others_have() {
   local other
   for other in "${others[@]}"; do
     # One that still waits to join has no schema.
-    ! timeout 5 ovsdb-client get-schema-version "tcp:$other:6641" OVN_Northbound >/dev/null 2>&1 || return 0
+    ! timeout 5 ovsdb-client "${tls[@]}" get-schema-version "$protocol:$other:$(param client_port)" OVN_Northbound >/dev/null 2>&1 || return 0
   done
   return 1
 }

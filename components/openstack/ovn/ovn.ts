@@ -1,12 +1,31 @@
-import { type Cloud, hostsWith, otherControllers } from "../../config";
+import { type Cloud, otherControllers } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import {
+  CONTROLLERS_ONLY,
+  encrypted,
+  type Service,
+  type ServiceFiles,
+  tcp,
+} from "../../core/service";
+import { usesTls } from "../../security/stages";
+import {
+  clientPort,
+  commandTls,
+  daemonTls,
+  ENTRANCES,
+  listeners,
+  ovnDatabase,
+  protocolOf,
+} from "./connections";
 
-/** Ports of OVN's two databases, for clients and among themselves. */
-const DATABASES = { nb: { port: 6641, raft: 6643 }, sb: { port: 6642, raft: 6644 } } as const;
+/** Ports of OVN's two databases, among themselves. */
+const DATABASES = { nb: { raft: 6643 }, sb: { raft: 6644 } } as const;
+/** A database has one list of CAs for all its ports. */
+const ANY_HOST = encrypted("TLS, a host's certificate");
+
 const UNITS = ["ovn-northd", "ovn-ovsdb-server-nb", "ovn-ovsdb-server-sb"] as const;
 const REPAIR = "/usr/local/lib/openstack-ha/ovn-repair.sh";
 
@@ -33,10 +52,15 @@ export const ovn: Service = {
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
   ports: [
-    tcp(DATABASES.nb.port, "northbound database"),
-    tcp(DATABASES.sb.port, "southbound database"),
-    tcp(DATABASES.nb.raft, "northbound Raft"),
-    tcp(DATABASES.sb.raft, "southbound Raft"),
+    { ...tcp(0, "northbound database", CONTROLLERS_ONLY), ...ENTRANCES.nb },
+    { ...tcp(0, "southbound database", ANY_HOST), ...ENTRANCES.sb },
+    {
+      ...tcp(0, "southbound database, for chassis", ANY_HOST),
+      ...ENTRANCES.chassis,
+      from: ["compute", "network"],
+    },
+    tcp(DATABASES.nb.raft, "northbound Raft", CONTROLLERS_ONLY),
+    tcp(DATABASES.sb.raft, "southbound Raft", ANY_HOST),
   ],
   impacts: [
     {
@@ -65,6 +89,9 @@ export const ovn: Service = {
           address: host.addresses.management,
           election_ms: cloud.neutron.ovnElectionMs,
           others: otherControllers(cloud, host),
+          client_port: clientPort(cloud, "nb"),
+          protocol: protocolOf(cloud),
+          tls: commandTls(cloud),
           raft_nb: DATABASES.nb.raft,
           raft_sb: DATABASES.sb.raft,
         },
@@ -80,21 +107,17 @@ export const ovn: Service = {
           files: Object.keys(ovnFiles(cloud, host)),
           members: peers.map(({ addresses }) => addresses.management),
         }),
-        script: "ovn/start.sh",
+        script: [
+          "ovn/start.sh",
+          ...(usesTls(cloud) && peers.length > 1 ? ["ovn/raft-tls.sh"] : []),
+        ],
       }),
     },
   },
 };
 
-/** Where clients find a database: every member, and they follow the leader. */
-export function ovnDatabase(cloud: Cloud, name: keyof typeof DATABASES): string {
-  return hostsWith(cloud, "controller")
-    .map((host) => `tcp:${host.addresses.management}:${DATABASES[name].port}`)
-    .join(",");
-}
-
 function askLeader(cloud: Cloud, db: keyof typeof DATABASES): string {
-  return `ovn-${db}ctl --db=${ovnDatabase(cloud, db)} --leader-only --timeout=10 get-connection`;
+  return `ovn-${db}ctl ${[`--db=${ovnDatabase(cloud, db)}`, ...commandTls(cloud)].join(" ")} --leader-only --timeout=10 get-connection`;
 }
 
 function fileOf(db: string): string {
@@ -119,21 +142,26 @@ function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Service
     `--db-${db}-addr=${management}`,
     `--db-${db}-config-file=${configOf(db)}`,
     `--db-${db}-cluster-local-addr=${management}`,
+    ...(usesTls(cloud)
+      ? ["local", "remote"].map((side) => `--db-${db}-cluster-${side}-proto=ssl`)
+      : []),
     // Never none: a member whose database is gone would otherwise found a cluster of its own at its next start.
     `--db-${db}-cluster-remote-addr=${otherControllers(cloud, host)[0] ?? management}`,
     `--ovn-northd-${db}-db=${ovnDatabase(cloud, db as keyof typeof DATABASES)}`,
   ]);
   return {
     [REPAIR]: { content: scriptFile("ovn/repair.sh"), mode: "0755" },
-    "/etc/default/ovn-central": { content: lines(`OVN_CTL_OPTS="${options.join(" ")}"`) },
+    "/etc/default/ovn-central": {
+      content: lines(`OVN_CTL_OPTS="${[...options, ...daemonTls(cloud)].join(" ")}"`),
+    },
     ...Object.fromEntries(
-      Object.entries(DATABASES).map(([db, { port }]) => [
+      (["nb", "sb"] as const).map((db) => [
         configOf(db),
         {
           content: sortedJson({
             databases: { [fileOf(db)]: {} },
             remotes: {
-              [`ptcp:${port}:${management}`]: { "inactivity-probe": ovnProbeMs(cloud) },
+              ...listeners(cloud, db, management, { "inactivity-probe": ovnProbeMs(cloud) }),
               [`punix:/run/ovn/ovn${db}_db.sock`]: {},
             },
           }),

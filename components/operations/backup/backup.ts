@@ -2,6 +2,7 @@ import { type Check, withParams } from "../../core/document";
 import { type Job, jobFiles, jobFolder, scriptsOf, timersOf } from "../../core/jobs";
 import { MANAGED } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { others } from "../../secrets/versions";
 import { keyOf } from "../../shared/ceph-client/ceph-client";
 import { operations } from "./operations";
 import { CONTROL_PLANE, repositoryFiles, RESTIC } from "./repository";
@@ -58,6 +59,7 @@ export const backup: Service = {
     start: {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { repository: cloud.backup!.repository }),
+        secrets: others(cloud, "backup"),
         script: ["backup/start.sh", "lib/start-timers.sh"],
       }),
     },

@@ -3,13 +3,18 @@
 
 repository=$(param repository)
 
-# With 10, restic says that there is none.
+# With 10, restic says that there is none, and with 12 that the password is wrong.
 repository_ready() {
   local status=0
   timeout 120 openstack-ha-restic cat config --no-lock >/dev/null 2>"$STEP_DIR/restic" || status=$?
   case $status in
     0) ;;
     10) change "repository $repository" timeout 120 openstack-ha-restic init ;;
+    12)
+      has_secret other-backup || fail "expected to open $repository, got: wrong password. Fix: check the options and secrets of backup"
+      change "password of $repository" timeout 700 openstack-ha-restic key passwd --password-file "$(secret_file other-backup)" \
+        --new-password-file /etc/openstack-ha/backup/password
+      ;;
     *) fail "expected to open $repository, got: $(head -n 2 "$STEP_DIR/restic"). Fix: check the options and secrets of backup" ;;
   esac
 }

@@ -4,7 +4,8 @@ import { jobFiles, jobFolder, timersOf } from "../../core/jobs";
 import { dropInPath } from "../../core/render";
 import { runsOn } from "../../core/runs-on";
 import type { Service, ServiceFiles, Target } from "../../core/service";
-import { hostUrl } from "../../core/url";
+import { localUrl } from "../../core/url";
+import { listenAddress } from "../../security/ports";
 import { withFlags } from "./daemon";
 import { operations, PORT } from "./operations";
 
@@ -16,8 +17,8 @@ const COLLECTORS =
 /** A controller's checks take seconds of processor time. */
 const CHECK_EVERY_SECONDS = 300;
 
-const check: Check = (_, { addresses }) => ({
-  params: { units: UNITS, urls: [hostUrl(addresses.management, PORT, "/")] },
+const check: Check = (cloud, host) => ({
+  params: { units: UNITS, urls: [localUrl(cloud, host, PORT, "/")] },
   verify: "lib/verify-api.sh",
 });
 
@@ -64,9 +65,9 @@ export const exporters: Service = {
   },
 };
 
-function nodeExporter({ host }: Target): ServiceFiles {
+function nodeExporter({ cloud, host }: Target): ServiceFiles {
   return withFlags(NAME, [
-    `web.listen-address=${host.addresses.management}:${PORT}`,
+    `web.listen-address=${listenAddress(cloud, host)}:${PORT}`,
     "collector.disable-defaults",
     ...COLLECTORS.split(" ").map((name) => `collector.${name}`),
     // Each server (VM) has some.

@@ -1,7 +1,8 @@
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, ini } from "../../core/render";
 import type { Service } from "../../core/service";
-import { hostUrl } from "../../core/url";
+import { localUrl } from "../../core/url";
+import { listenAddress } from "../../security/ports";
 import { withFlags } from "../exporters/daemon";
 import { operations, PORT } from "./operations";
 
@@ -15,8 +16,8 @@ const UNUSED = [
   "slave_status",
 ];
 
-const check: Check = (_, { addresses }) => ({
-  params: { units: [`${NAME}.service`], urls: [hostUrl(addresses.management, PORT, "/")] },
+const check: Check = (cloud, host) => ({
+  params: { units: [`${NAME}.service`], urls: [localUrl(cloud, host, PORT, "/")] },
   verify: "lib/verify-api.sh",
 });
 
@@ -57,7 +58,7 @@ export const mariadbExporter: Service = {
             content: ini({ client: { socket: "/run/mysqld/mysqld.sock", user: "prometheus" } }),
           },
           ...withFlags(NAME, [
-            `web.listen-address=${host.addresses.management}:${PORT}`,
+            `web.listen-address=${listenAddress(cloud, host)}:${PORT}`,
             `config.my-cnf=${LOGIN}`,
             ...UNUSED.map((name) => `no-collect.${name}`),
           ]),

@@ -1,13 +1,29 @@
 import { otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, yaml } from "../../core/render";
-import { type Service, type ServiceFiles, type Target, tcp, udp } from "../../core/service";
-import { hostUrl, vipUrl } from "../../core/url";
+import {
+  CONTROLLERS_ONLY,
+  PROXIED,
+  type Service,
+  type ServiceFiles,
+  type Target,
+  tcp,
+  udp,
+} from "../../core/service";
+import { localUrl, vipUrl } from "../../core/url";
+import {
+  identityFile,
+  identityPath,
+  tlsSecrets,
+  TRUST_CONTROLLERS,
+} from "../../security/identities";
+import { listenAddress, peerPort } from "../../security/ports";
+import { usesTls } from "../../security/stages";
 import { withFlags } from "../exporters/daemon";
 import { alertmanagerConf, receiverFiles, SECRETS } from "./alertmanager";
 import { ALERTS_PORT, operations, PORT } from "./operations";
 import { PAGE, pageFiles } from "./overview";
-import { ruleGroups, scrapeConfigs } from "./rules";
+import { ruleGroups, scrapeConfigs, scraperTls } from "./rules";
 
 const GOSSIP_PORT = 9094;
 const CONF = "/etc/prometheus/prometheus.yml";
@@ -16,12 +32,14 @@ const RULES = "/etc/prometheus/alerts.yml";
 const ROUTES = "/etc/prometheus/alertmanager.yml";
 const DAEMONS = ["prometheus", "prometheus-alertmanager"];
 const UNITS = DAEMONS.map((name) => `${name}.service`);
-const FILES = [CONF, ROUTES, RULES, ...DAEMONS.map(dropInPath)];
+const GOSSIP_TLS = "/etc/prometheus/alertmanager-tls.yml";
+const IDENTITY = identityPath("controller", "prometheus");
+const FILES = [CONF, IDENTITY, ROUTES, RULES, TRUST_CONTROLLERS, ...DAEMONS.map(dropInPath)];
 
-const check: Check = (_, { addresses }) => ({
+const check: Check = (cloud, host) => ({
   params: {
     units: UNITS,
-    urls: [PORT, ALERTS_PORT].map((port) => hostUrl(addresses.management, port, "/-/ready")),
+    urls: [PORT, ALERTS_PORT].map((port) => localUrl(cloud, host, port, "/-/ready")),
   },
   verify: "lib/verify-api.sh",
 });
@@ -44,9 +62,9 @@ export const prometheus: Service = {
   packages: ["libjs-dygraphs", ...DAEMONS, "promtool"],
   units: UNITS,
   ports: [
-    tcp(PORT, "overview and queries"),
-    tcp(ALERTS_PORT, "Alertmanager"),
-    ...[tcp, udp].map((port) => port(GOSSIP_PORT, "between the Alertmanagers")),
+    tcp(PORT, "overview and queries", PROXIED),
+    tcp(ALERTS_PORT, "Alertmanager", PROXIED),
+    ...[tcp, udp].map((port) => port(GOSSIP_PORT, "between the Alertmanagers", CONTROLLERS_ONLY)),
   ],
   frontends: [
     {
@@ -81,6 +99,7 @@ export const prometheus: Service = {
       after: ["keystone.start", "horizon.start", "mariadb-exporter.start", "rabbitmq.start"],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { files: FILES, page: PAGE }),
+        secrets: tlsSecrets(cloud, host),
         script: ["prometheus/library.sh", "lib/start-units.sh"],
       }),
     },
@@ -88,8 +107,11 @@ export const prometheus: Service = {
 };
 
 function prometheusFiles({ cloud, host, peers, services }: Target): ServiceFiles {
-  const targets = peers.map(({ addresses }) => `${addresses.management}:${ALERTS_PORT}`);
+  const targets = peers.map(
+    ({ addresses }) => `${addresses.management}:${peerPort(cloud, ALERTS_PORT)}`,
+  );
   return {
+    ...identityFile(cloud, host, "scraper", "prometheus"),
     [RULES]: {
       content: yaml(ruleGroups(cloud, services)),
       validate: ["promtool", "check", "rules", "{}"],
@@ -97,14 +119,16 @@ function prometheusFiles({ cloud, host, peers, services }: Target): ServiceFiles
     [CONF]: {
       content: yaml({
         global: { evaluation_interval: "30s", scrape_interval: "30s", scrape_timeout: "25s" },
-        alerting: { alertmanagers: [{ static_configs: [{ targets }] }] },
+        alerting: { alertmanagers: [{ ...scraperTls(cloud), static_configs: [{ targets }] }] },
         rule_files: [RULES],
         ...scrapeConfigs(cloud, services),
       }),
       validate: ["promtool", "check", "config", "{}"],
+      // promtool looks for the certificate.
+      ...(usesTls(cloud) && { last: true }),
     },
     ...withFlags("prometheus", [
-      `web.listen-address=${host.addresses.management}:${PORT}`,
+      `web.listen-address=${listenAddress(cloud, host)}:${PORT}`,
       `web.external-url=${vipUrl(cloud, "public", PORT)}`,
       `web.user-assets=${PAGE}`,
       `storage.tsdb.retention.time=${cloud.monitoring.keepDays}d`,
@@ -117,20 +141,35 @@ function alertmanagerFiles({ cloud, host }: Target): ServiceFiles {
   const { management } = host.addresses;
   return {
     ...receiverFiles(cloud),
+    ...identityFile(cloud, host, "controller", "prometheus"),
+    ...(usesTls(cloud) && { [GOSSIP_TLS]: { content: gossipTls() } }),
     [ROUTES]: {
       content: yaml(alertmanagerConf(cloud)),
       validate: ["amtool", "check-config", "{}"],
     },
     "/etc/prometheus/amtool.yml": {
-      content: yaml({ "alertmanager.url": hostUrl(management, ALERTS_PORT) }),
+      content: yaml({ "alertmanager.url": localUrl(cloud, host, ALERTS_PORT) }),
     },
     ...withFlags("prometheus-alertmanager", [
-      `web.listen-address=${management}:${ALERTS_PORT}`,
+      `web.listen-address=${listenAddress(cloud, host)}:${ALERTS_PORT}`,
       // It has no pages on Debian, so the links in its messages lead to the overview.
       `web.external-url=${vipUrl(cloud, "public", PORT, "/user")}`,
       "web.route-prefix=/",
+      ...(usesTls(cloud) ? [`cluster.tls-config=${GOSSIP_TLS}`] : []),
       `cluster.listen-address=${management}:${GOSSIP_PORT}`,
       ...otherControllers(cloud, host).map((address) => `cluster.peer=${address}:${GOSSIP_PORT}`),
     ]),
   };
+}
+
+function gossipTls(): string {
+  const own = { cert_file: IDENTITY, key_file: IDENTITY };
+  return yaml({
+    tls_client_config: { ...own, ca_file: TRUST_CONTROLLERS },
+    tls_server_config: {
+      ...own,
+      client_auth_type: "RequireAndVerifyClientCert",
+      client_ca_file: TRUST_CONTROLLERS,
+    },
+  });
 }

@@ -4,6 +4,9 @@ import type { Alert } from "../../core/operations";
 import { hostsRunning } from "../../core/runs-on";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
+import { identityPath, trustPath } from "../../security/identities";
+import { peerPort } from "../../security/ports";
+import { usesTls } from "../../security/stages";
 import { PORT } from "./operations";
 
 /** What a Prometheus has to know of a cloud, be it the cloud's own or the site's. */
@@ -16,7 +19,21 @@ export const inCloud = ({ stack }: Cloud, query: string): string =>
 export const alertsOf = (services: readonly Service[]): Alert[] =>
   services.flatMap(({ operations }) => operations?.alerts ?? []);
 
-export function scrapeConfigs(cloud: Cloud, services: readonly Service[]): object {
+export function scraperTls(
+  cloud: Cloud,
+  identity = identityPath("scraper", "prometheus"),
+  trust = trustPath("hosts"),
+): object {
+  return usesTls(cloud)
+    ? { scheme: "https", tls_config: { ca_file: trust, cert_file: identity, key_file: identity } }
+    : {};
+}
+
+export function scrapeConfigs(
+  cloud: Cloud,
+  services: readonly Service[],
+  tls = scraperTls(cloud),
+): object {
   // A lab's hosts have the machine's clock.
   const labels = { cloud: cloud.stack, ...(cloud.backend !== "lab" && { clock: "own" }) };
   const jobs = services.flatMap((service) => {
@@ -25,8 +42,9 @@ export function scrapeConfigs(cloud: Cloud, services: readonly Service[]): objec
     const hosts = presentHosts(hostsRunning(cloud, service)).filter((host) => !isLeaving(host));
     return {
       job_name: `openstack-ha-${service.name}`,
+      ...tls,
       static_configs: hosts.map(({ addresses, name }) => ({
-        targets: [`${addresses.management}:${port}`],
+        targets: [`${addresses.management}:${peerPort(cloud, port)}`],
         labels: { ...labels, host: name },
       })),
     };

@@ -1,7 +1,7 @@
 import { otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, lines } from "../../core/render";
-import { type Service, type ServiceFiles, type Target, udp } from "../../core/service";
+import { inClear, type Service, type ServiceFiles, type Target, udp } from "../../core/service";
 import { operations } from "./operations";
 
 const CONF = "/etc/chrony/chrony.conf";
@@ -25,7 +25,12 @@ export const time: Service = {
   memoryMiB: 0,
   operations,
   packages: ["chrony"],
-  ports: [udp(123, "NTP")],
+  ports: [
+    {
+      ...udp(123, "NTP", inClear("hosts need the time before they can verify a certificate")),
+      from: "all",
+    },
+  ],
   impacts: [
     {
       files: FILES,

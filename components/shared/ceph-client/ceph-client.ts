@@ -3,6 +3,7 @@ import type { Check } from "../../core/document";
 import { type IniSections, secret, uuidFor } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { isLeaving } from "../../config/storage";
+import { requiresTls } from "../../security/stages";
 import { type Cluster, clusterOf, rbdOptions } from "./cluster";
 
 /** Most monitors that take part in each decision. */
@@ -107,15 +108,31 @@ export function keyOf(user: string, group: string, of = user): ServiceFiles {
   };
 }
 
+/** Ceph's first protocol has no encryption. */
+const ONLY_MSGR2 = { ms_bind_msgr1: false };
+
+/** By default both sides can encrypt, so this needs no step before it, and running servers follow. */
+function secureModes(cloud: Cloud, ...sides: readonly string[]): IniSections[string] {
+  const options = sides.flatMap((side) => [`ms_${side}_mode`, `ms_mon_${side}_mode`]);
+  return requiresTls(cloud) ? Object.fromEntries(options.map((name) => [name, "secure"])) : {};
+}
+
 /** ceph.conf: the same on every host. What is not here is as Ceph has it. */
 export function cephConf(cloud: Cloud): IniSections {
   const { ceph, networks } = cloud;
   if (ceph.external)
-    return { global: { fsid: ceph.external.fsid, mon_host: ceph.external.monitors.join() } };
+    return {
+      global: {
+        fsid: ceph.external.fsid,
+        mon_host: ceph.external.monitors.join(),
+        ...secureModes(cloud, "client"),
+      },
+    };
   const members = monitors(cloud.hosts);
   return {
     global: {
       auth_allow_insecure_global_id_reclaim: false,
+      ...secureModes(cloud, "client", "cluster", "service"),
       auth_client_required: "cephx",
       auth_cluster_required: "cephx",
       auth_service_required: "cephx",
@@ -153,7 +170,9 @@ export function cephConf(cloud: Cloud): IniSections {
     },
     // How long a server's write waits before it asks the monitors which OSDs are left.
     ...(ceph.fastFailover && { client: { objecter_timeout: 5 } }),
+    ...(requiresTls(cloud) && { mds: ONLY_MSGR2, mgr: ONLY_MSGR2 }),
     osd: {
+      ...(requiresTls(cloud) && ONLY_MSGR2),
       bluestore_block_create: true,
       bluestore_block_size: ceph.osdFileGiB * 1024 ** 3,
       osd_memory_target: ceph.osdMemoryMiB * 1024 ** 2,

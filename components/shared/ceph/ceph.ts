@@ -8,13 +8,25 @@ import {
 } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { lines, secret, uuidFor } from "../../core/render";
-import { type InCeph, type Service, type ServiceFiles, tcp } from "../../core/service";
+import {
+  encrypted,
+  type InCeph,
+  inClear,
+  type Service,
+  type ServiceFiles,
+  tcp,
+} from "../../core/service";
+import { LOOPBACK } from "../../security/ports";
+import { usesTls } from "../../security/stages";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
 import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
 import { operatorOptions } from "../../core/options";
 import { cephDevices } from "../../config/hosts";
+import { luksFiles, luksScripts, luksSecrets } from "./luks";
 import { operations } from "./operations";
+
+const MSGR2 = encrypted("msgr2 secure, a key of Ceph");
 
 /** Ceph works on this host, and no object lacks a copy. */
 const check: Check = (cloud, host) => ({
@@ -48,6 +60,7 @@ export const ceph: Service = {
     return { memoryMiB: 500 + 1.25 * osds * ceph.osdMemoryMiB, cpus: osds };
   },
   packages: ["ceph-mgr", "ceph-mon", "ceph-osd"],
+  extraPackages: ({ cloud }) => (cloud?.ceph.encrypt ? ["cryptsetup-bin"] : []),
   units: [
     "ceph-crash.service",
     "ceph-mgr.target",
@@ -57,10 +70,16 @@ export const ceph: Service = {
     "lvm2-monitor.service",
   ],
   ports: [
-    tcp(3300, "monitor"),
-    tcp(6789, "monitor, for older clients"),
-    { ...tcp(6800, "disks and managers, up to 7568"), last: 7568 },
-  ],
+    tcp(3300, "monitor", MSGR2),
+    tcp(
+      6789,
+      "monitor, for older clients",
+      inClear(
+        "Nova puts this port in each server's XML. A client needs a key, and moves to 3300 once it has the list of monitors",
+      ),
+    ),
+    { ...tcp(6800, "disks and managers, up to 7568", MSGR2), last: 7568 },
+  ].map((port) => ({ ...port, from: ["controller", "compute", "storage"] })),
   impacts: [
     {
       stage: "bootstrap",
@@ -91,7 +110,12 @@ export const ceph: Service = {
     configure: {
       after: ["ceph-client.configure"],
       content: ({ cloud, host, services }) => ({
-        files: { ...cephFiles(cloud, host, services), ...scriptFiles(), ...diskFiles(host) },
+        files: {
+          ...cephFiles(cloud, host, services),
+          ...scriptFiles(),
+          ...diskFiles(host),
+          ...luksFiles(cloud),
+        },
       }),
     },
     bootstrap: {
@@ -116,8 +140,14 @@ export const ceph: Service = {
           users: Object.keys(users(cloud, services)),
         },
         // Ceph gets a rotated key under its new version.
-        secrets: Object.keys(users(cloud, services)).map((user) => `ceph-${user}`),
-        script: "ceph/bootstrap.sh",
+        secrets: Object.keys(users(cloud, services))
+          .map((user) => `ceph-${user}`)
+          .concat("ceph-admin", "ceph-mon", luksSecrets(cloud)),
+        script: [
+          ...luksScripts(cloud),
+          ...(cloud.security.rotation ? ["ceph/own-keys.sh"] : []),
+          "ceph/bootstrap.sh",
+        ],
         // A monitor whose configuration changed restarts when the others are healthy, as in a start step.
         timeout: TURN_SECONDS,
       }),
@@ -133,7 +163,7 @@ export const ceph: Service = {
           // Only makes the step run again.
           ...(host.replacedDisks > 0 ? { replaced_disks: host.replacedDisks } : {}),
         }),
-        script: "ceph/start.sh",
+        script: [...luksScripts(cloud), "ceph/start.sh"],
       }),
     },
     // A rule for a device class needs the OSDs of all hosts.
@@ -146,6 +176,7 @@ export const ceph: Service = {
             : [],
           failure_domain: cloud.ceph.failureDomain,
           leads: leader(cloud) === host.name,
+          metrics_address: usesTls(cloud) ? LOOPBACK : "",
           metrics: cloud.monitoring.enabled,
           purged: poolClasses(cloud)
             .map(([pool]) => pool)

@@ -37,6 +37,10 @@ if [[ $(param leads) == true ]]; then
       change "pool $pool on all OSDs" ceph osd pool set "$pool" crush_rule "$plain"
     fi
   done <<<"$rules"
+  # A running manager moves there at its next start.
+  address=$(param metrics_address)
+  [[ -z $address || $(ceph config get mgr mgr/prometheus/server_addr) == "$address" ]] ||
+    change "metrics on $address" ceph config set mgr mgr/prometheus/server_addr "$address" --force
   if [[ $(param metrics) == true ]] && ! ceph mgr dump | jq -e '.modules | index("prometheus")' >/dev/null; then
     # Without --force, it refuses while a manager is still starting.
     change "module prometheus" ceph mgr module enable prometheus --force

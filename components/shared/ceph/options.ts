@@ -115,6 +115,7 @@ const ceph = z
     heartbeatGraceSeconds: integer(3, 120, 20).describe(
       "Seconds of silence until Ceph marks an OSD down and uses the other copies. Default 20 (Ceph's own): a busy disk can be silent for 10 s.",
     ),
+    encrypt: flag(false).describe("Whether new OSDs are encrypted with LUKS. Default false."),
     fastFailover: flag(false).describe(
       "Whether OSDs and clients give up on a silent peer or monitor sooner than Ceph's own settings do. Default false.",
     ),
@@ -137,10 +138,13 @@ export const options = {
       // Running servers keep the old key.
       fixed: true,
     },
+    "ceph-disks": { kind: "keyfile", meaning: "key of encrypted OSDs", length: 64, fixed: true },
     "ceph-glance": { kind: "cephx", meaning: "images in Ceph" },
     "ceph-mon": {
       kind: "cephx",
       meaning: "key that Ceph's monitors know each other by",
+      // The monitors restart for it, and running servers have to find them again while their own key still works.
+      early: true,
       fixed: true,
     },
   },

@@ -4,8 +4,18 @@ import { type Check, scriptFile, sortedJson, withParams } from "../../core/docum
 import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
 import type { Host } from "../../hosts/host";
 import { type IniSections, programUnit, slowerPolling, unitPath, URGENT } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import {
+  CONTROLLERS_ONLY,
+  encrypted,
+  inClear,
+  type Service,
+  type ServiceFiles,
+  tcp,
+} from "../../core/service";
 import { hostUrl, url } from "../../core/url";
+import { tlsSecrets } from "../../security/identities";
+import { offersTls, requiresTls } from "../../security/stages";
+import { galeraTls, MARIADB_CERTIFICATES, mariadbTlsFiles, serverTls } from "./tls";
 
 const CHECK_PORT = 9200;
 const ELECTION = "/usr/local/lib/openstack-ha/galera_writer.py";
@@ -48,11 +58,15 @@ export const mariadb: Service = {
   // second server on the same files.
   masked: ["mariadb.service"],
   ports: [
-    tcp(3306, "SQL"),
-    tcp(4444, "state transfer (SST)"),
-    tcp(4567, "Galera"),
-    tcp(4568, "incremental state transfer"),
-    tcp(CHECK_PORT, "health check"),
+    tcp(3306, "SQL", encrypted("TLS, a password")),
+    tcp(4444, "state transfer (SST)", CONTROLLERS_ONLY),
+    tcp(4567, "Galera", CONTROLLERS_ONLY),
+    tcp(4568, "incremental state transfer", CONTROLLERS_ONLY),
+    tcp(
+      CHECK_PORT,
+      "health check",
+      inClear("it only says whether the member is synced, and takes no input"),
+    ),
   ],
   frontends: [
     {
@@ -66,6 +80,14 @@ export const mariadb: Service = {
     },
   ],
   impacts: [
+    {
+      files: MARIADB_CERTIFICATES,
+      how: "reloads",
+      what: "MariaDB's certificate",
+      turns: false,
+      notice: "nobody: open connections stay",
+      apiCallsMayFail: false,
+    },
     {
       stage: "configure",
       files: ["/usr/local/lib/openstack-ha/galera-check.py", ELECTION, unitPath("galera-check")],
@@ -103,10 +125,12 @@ export const mariadb: Service = {
       after: ["pacemaker.bootstrap"],
       content: ({ cloud, host, peers }) => ({
         ...withParams(check(cloud, host), {
+          ...(offersTls(cloud) && { certificates: MARIADB_CERTIFICATES }),
           copy_seconds: copySeconds(cloud),
           members: peers.map(checkUrl),
         }),
-        script: "mariadb/start.sh",
+        script: ["mariadb/start.sh", ...(offersTls(cloud) ? ["mariadb/certificates.sh"] : [])],
+        secrets: tlsSecrets(cloud, host),
         // 400 s to be there, and more if the database is copied; then the third waits for two others, each of which has up to
         // 120 s to see the rest healthy and 240 s to restart.
         timeout: 1200 + copySeconds(cloud),
@@ -122,6 +146,7 @@ function copySeconds({ galera }: Cloud): number {
 
 function mariadbFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): ServiceFiles {
   return {
+    ...mariadbTlsFiles(cloud, host),
     "/etc/default/clustercheck": { content: scriptFile("mariadb/galera-monitor.sh") },
     "/etc/mysql/mariadb.conf.d/90-openstack-ha.cnf": {
       content: mariadbConf(cloud, host),
@@ -147,12 +172,17 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
   const members = hostsWith(cloud, "controller").map((each) => each.addresses.management);
   const provider = {
     ...membershipTimes(cloud),
+    ...galeraTls(cloud),
     "gcache.size": `${galera.gcacheMiB}M`,
-    "gmcast.listen_addr": url("tcp", `${host.addresses.management}:4567`),
+    "gmcast.listen_addr": url(
+      requiresTls(cloud) ? "ssl" : "tcp",
+      `${host.addresses.management}:4567`,
+    ),
     "ist.recv_addr": `${host.addresses.management}:4568`,
   };
   return {
     mariadb: {
+      ...serverTls(cloud),
       bind_address: host.addresses.management,
       binlog_format: "row",
       character_set_server: "utf8mb4",

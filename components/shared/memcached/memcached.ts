@@ -1,16 +1,18 @@
-import { type Cloud, hostsWith } from "../../config";
+import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, lines, URGENT } from "../../core/render";
-import { type Service, tcp } from "../../core/service";
+import { PROXIED, type Service, tcp } from "../../core/service";
+import { listenAddress, LOOPBACK } from "../../security/ports";
+import { requiresTls, usesTls } from "../../security/stages";
 
-const PORT = 11211;
+export const MEMCACHED_PORT = 11211;
 const files = ["/etc/memcached.conf", dropInPath("memcached")];
 
 /** For values that no other controller has to invalidate. Its clients never wait for a dead host. */
-export const LOCAL_MEMCACHED = `127.0.0.1:${PORT}`;
+export const LOCAL_MEMCACHED = `127.0.0.1:${MEMCACHED_PORT}`;
 
-const check: Check = (_cloud, host) => ({
-  params: { address: host.addresses.management },
+const check: Check = (cloud, host) => ({
+  params: { address: listenAddress(cloud, host) },
   verify: "memcached/verify.sh",
 });
 
@@ -27,7 +29,7 @@ export const memcached: Service = {
   reserve: ({ memcached }) => ({ memoryMiB: memcached.memoryMiB, cpus: 0 }),
   packages: ["memcached"],
   units: ["memcached.service"],
-  ports: [tcp(PORT, "memcached")],
+  ports: [tcp(MEMCACHED_PORT, "memcached", PROXIED)],
   impacts: [
     {
       files,
@@ -50,8 +52,8 @@ export const memcached: Service = {
             content: lines(
               "-u memcache",
               "-l 127.0.0.1",
-              `-l ${host.addresses.management}`,
-              `-p ${PORT}`,
+              ...(requiresTls(cloud) ? [] : [`-l ${host.addresses.management}`]),
+              `-p ${MEMCACHED_PORT}`,
               // No UDP: it answers to forged addresses.
               "-U 0",
               `-m ${cloud.memcached.memoryMiB}`,
@@ -73,9 +75,15 @@ export const memcached: Service = {
   },
 };
 
-/** The list that clients are given. */
-export function memcachedServers(cloud: Cloud): string {
+/** On loopback, where the TLS proxy leads to the cache of the controller with this index. */
+export const tunnelPort = (index: number): number => 11301 + index;
+
+/** The list that clients are given. A value's place follows from the order alone. */
+export function memcachedServers(cloud: Cloud, here: Pick<HostConfig, "name">): string {
   return hostsWith(cloud, "controller")
-    .map((host) => `${host.addresses.management}:${PORT}`)
+    .map(({ addresses, name }, i) => {
+      if (!usesTls(cloud)) return `${addresses.management}:${MEMCACHED_PORT}`;
+      return name === here.name ? LOCAL_MEMCACHED : `${LOOPBACK}:${tunnelPort(i)}`;
+    })
     .join(",");
 }

@@ -15,7 +15,7 @@ export const operations: Operations = {
       summary: "RabbitMQ on $host blocks all senders",
       cause: "It has reached its limit of memory or disk.",
       remedy:
-        "Look for a long queue with `rabbitmqctl list_queues`, or raise `rabbitmq.memoryHighWatermarkMiB`.",
+        "Look for a long queue with `rabbitmqctl list_queues --vhost NAME` in each of `list_vhosts`, or raise `rabbitmq.memoryHighWatermarkMiB`.",
     },
     {
       name: "RabbitMessagesWait",
@@ -24,7 +24,8 @@ export const operations: Operations = {
       severity: "warning",
       summary: "services don't finish their messages",
       cause: "A daemon hangs, or has too much work.",
-      remedy: "`rabbitmqctl list_queues name messages_unacknowledged` names its queue.",
+      remedy:
+        "`rabbitmqctl list_queues --vhost NAME name messages_unacknowledged` names its queue, in one of `list_vhosts`.",
     },
   ],
   graphs: [

@@ -3,8 +3,26 @@ import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, MANAGED, secret } from "../../core/render";
-import { type Service, type ServiceFiles, tcp } from "../../core/service";
+import {
+  CONTROLLERS_ONLY,
+  encrypted,
+  inClear,
+  type Service,
+  type ServiceFiles,
+  tcp,
+} from "../../core/service";
+import { tlsSecrets } from "../../security/identities";
+import { listenAddress } from "../../security/ports";
+import { offersTls } from "../../security/stages";
+import { AMQP, busAccounts, MANAGED_USERS } from "./accounts";
 import { METRICS_PORT, operations } from "./operations";
+import {
+  BETWEEN_NODES,
+  ERLANG_TLS,
+  RABBIT_CERTIFICATES,
+  rabbitListeners,
+  rabbitTlsFiles,
+} from "./tls";
 
 const REJOIN = "/usr/local/lib/openstack-ha/rabbitmq-rejoin.sh";
 const DROP_IN = dropInPath("rabbitmq-server");
@@ -17,6 +35,9 @@ const SETTINGS = [
   DROP_IN,
   COOKIE,
 ];
+
+/** All nodes have to agree on these. */
+const AGREED = [BETWEEN_NODES, COOKIE];
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
 const check: Check = (cloud) => ({
@@ -40,12 +61,33 @@ export const rabbitmq: Service = {
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
   ports: [
-    tcp(4369, "Erlang port mapper"),
-    tcp(5672, "AMQP"),
-    { ...tcp(6000, "copies of streams, up to 6500"), last: 6500 },
-    tcp(25672, "Erlang distribution"),
+    tcp(4369, "Erlang port mapper", inClear("it only names the port of the node, and has no TLS")),
+    {
+      ...tcp(AMQP.tls, "AMQP", encrypted("TLS, a password")),
+      clearPort: AMQP.clear,
+      from: ["controller", "compute"],
+    },
+    { ...tcp(6000, "copies of streams, up to 6500", CONTROLLERS_ONLY), last: 6500 },
+    tcp(25672, "Erlang distribution", CONTROLLERS_ONLY),
   ],
   impacts: [
+    {
+      files: AGREED,
+      how: "restarts",
+      what: "RabbitMQ's cluster",
+      turns: false,
+      notice:
+        "nodes can't talk across this change. Work on servers (VMs) and volumes waits about a minute",
+      apiCallsMayFail: true,
+    },
+    {
+      files: RABBIT_CERTIFICATES,
+      how: "reloads",
+      what: "RabbitMQ's certificate",
+      turns: false,
+      notice: "nobody: open connections stay",
+      apiCallsMayFail: false,
+    },
     {
       files: SETTINGS,
       how: "restarts",
@@ -58,13 +100,29 @@ export const rabbitmq: Service = {
   watched: { "rabbitmq-server.service": { seconds: 10, kill_if: [REJOIN, "disk-is-full"] } },
   check,
   stages: {
-    configure: { content: ({ cloud, host }) => ({ files: rabbitmqFiles(cloud, host) }) },
-    start: {
+    configure: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { files: SETTINGS, rejoin: REJOIN }),
-        secrets: ["rabbitmq-openstack"],
-        script: "rabbitmq/start.sh",
+        files: { ...rabbitmqFiles(cloud, host), ...rabbitTlsFiles(cloud, host) },
+        ...(!offersTls(cloud) && { absent: [BETWEEN_NODES] }),
       }),
+    },
+    start: {
+      content: (target) => {
+        const { cloud, host } = target;
+        const accounts = busAccounts(target);
+        return {
+          ...withParams(check(cloud, host), {
+            accounts: accounts.map(({ password, user, vhost }) => `${user} ${vhost} ${password}`),
+            agreed: AGREED,
+            certificates: offersTls(cloud) ? RABBIT_CERTIFICATES : [],
+            files: SETTINGS,
+            managed: MANAGED_USERS,
+            rejoin: REJOIN,
+          }),
+          secrets: [...accounts.map(({ password }) => password), ...tlsSecrets(cloud, host)],
+          script: ["rabbitmq/accounts.sh", "rabbitmq/start.sh"],
+        };
+      },
     },
   },
 };
@@ -108,14 +166,16 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     // Every queue is a Raft group, and needs a majority anyway. With pause_minority, the nodes stay apart after a short loss of the network.
     cluster_partition_handling: "autoheal",
     // Made at the very first start only; the start step keeps its password as planned.
-    default_pass: secret("rabbitmq-openstack"),
+    ...(!offersTls(cloud) && {
+      default_pass: secret("rabbitmq-openstack"),
+      default_user: "openstack",
+    }),
     default_queue_type: "quorum",
-    default_user: "openstack",
     // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
     "disk_free_limit.absolute": diskLimit === undefined ? "0" : `${diskLimit}MiB`,
-    "listeners.tcp.1": `${host.addresses.management}:5672`,
+    ...rabbitListeners(cloud, host),
     ...(cloud.monitoring.enabled && {
-      "prometheus.tcp.ip": host.addresses.management,
+      "prometheus.tcp.ip": listenAddress(cloud, host),
       "prometheus.tcp.port": String(METRICS_PORT),
     }),
     // Milliseconds between two looks for dead members. Until one is found, its queues have no leader.
@@ -141,11 +201,14 @@ function rabbitmqEnv(cloud: Cloud, host: Pick<Host, "name" | "addresses">): stri
     `-kernel inet_dist_use_interface {${host.addresses.management.split(".").join(",")}}`,
     // Idle schedulers sleep at once instead of spinning: hosts are shared with other services.
     "+sbwt none +sbwtdcpu none +sbwtdio none",
+    ...(offersTls(cloud) ? [ERLANG_TLS] : []),
     ...(schedulers ? [`+S ${schedulers}:${schedulers}`] : []),
   ];
   return `${[
     MANAGED,
     `NODENAME=rabbit@${host.name}`,
+    // On a busy host, a command takes longer than Erlang's 7 s to load TLS.
+    ...(offersTls(cloud) ? [`RABBITMQ_CTL_ERL_ARGS="${ERLANG_TLS} -kernel net_setuptime 40"`] : []),
     `RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="${erlang.join(" ")}"`,
   ].join("\n")}\n`;
 }

@@ -4,7 +4,7 @@
 #
 #   rejoin.sh disk-is-full            the watchdog kills RabbitMQ if this succeeds
 #   rejoin.sh prepare HOST OTHER...   before each start
-#   rejoin.sh missing HOST            type and name of each queue that has no copy here
+#   rejoin.sh missing HOST            type, name and vhost of each queue that has no copy here
 #   rejoin.sh copy HOST               copy those queues. Fails while one is missing
 set -euo pipefail
 host=${2:-}
@@ -17,7 +17,7 @@ least_mib=512
 log() { logger --tag rabbitmq "$*"; }
 ctl() { timeout "$1" rabbitmqctl --quiet "${@:2}" </dev/null; }
 has_data() { [[ -n $(find -H "$data" -mindepth 1 -print -quit 2>/dev/null) ]]; }
-accepts() { timeout 2 bash -c ">/dev/tcp/$1/5672" 2>/dev/null; }
+accepts() { timeout 2 bash -c ">/dev/tcp/$1/5671 || >/dev/tcp/$1/5672" 2>/dev/null; }
 
 disk_is_full() {
   local free
@@ -57,21 +57,25 @@ prepare() {
 }
 
 missing() {
-  ctl 60 --formatter json list_queues name type members |
-    jq -r --arg me "$me" '.[] | select(.type | tostring | test("quorum|stream")) | select(.members | index($me) | not) |
-      [(.type | tostring), .name] | @tsv'
+  local vhost vhosts
+  vhosts=$(ctl 60 list_vhosts --no-table-headers) || return
+  while IFS= read -r vhost; do
+    ctl 60 --formatter json list_queues --vhost "$vhost" name type members |
+      jq -r --arg me "$me" --arg vhost "$vhost" '.[] | select(.type | tostring | test("quorum|stream")) | select(.members | index($me) | not) |
+        [(.type | tostring), .name, $vhost] | @tsv' || return
+  done <<<"$vhosts"
 }
 
 copy() {
-  local queues type name
+  local queues type name vhost
   queues=$(missing)
   [[ -n $queues ]] || return 0
   # Both commands fail for queues that are deleted meanwhile.
   timeout 300 rabbitmq-queues grow "$me" all </dev/null >/dev/null || true
-  while IFS=$'\t' read -r type name; do
+  while IFS=$'\t' read -r type name vhost; do
     # Debian has no wrapper for this one.
     [[ $type != *stream* ]] || runuser -u rabbitmq -- env -C / timeout 60 /usr/lib/rabbitmq/bin/rabbitmq-streams --quiet \
-      add_replica "$name" "$me" </dev/null >/dev/null || true
+      add_replica --vhost "$vhost" "$name" "$me" </dev/null >/dev/null || true
   done <<<"$queues"
   queues=$(missing)
   [[ -z $queues ]] || {

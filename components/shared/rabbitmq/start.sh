@@ -1,6 +1,6 @@
-# shellcheck shell=bash
-# rabbitmq, start: the node runs with its newest configuration in one cluster with all others, and OpenStack's account
-# has its password.
+# shellcheck shell=bash disable=SC2154
+# rabbitmq, start: the node runs with its newest configuration in one cluster with all others, and OpenStack's accounts
+# have their passwords.
 
 ready() { verify; }
 
@@ -19,41 +19,25 @@ healthy() {
 }
 
 mapfile -t files < <(param files)
+mapfile -t agreed < <(param agreed)
+
+# A node with a new cookie, or with TLS, waits for the others to have it too. So it must not hold the lock meanwhile.
+disagrees() {
+  if [[ -e $STEP_STATE/started/rabbitmq-cluster ]]; then ! is_noted rabbitmq-cluster "$(fingerprint "${agreed[@]}")"; else [[ -e /etc/rabbitmq/between-nodes.config ]]; fi
+}
+if disagrees; then with_restart_lock() { "$@"; }; fi
 units_running rabbitmq-server.service "${files[@]}"
+checking || fingerprint "${agreed[@]}" | write_state started/rabbitmq-cluster
 verified "$START_SECONDS"
 
-# password_hash SALT: as RabbitMQ stores it: base64 of the salt (a file of four bytes) and of the SHA-256 of salt and password.
-password_hash() {
-  local digest
-  digest=$(cat "$1" "$(secret_file rabbitmq-openstack)" | sha256sum | head -c 64)
-  { cat "$1" && basenc --base16 -d <<<"${digest^^}"; } | base64 -w 0
+mapfile -t certificates < <(param certificates)
+read_certificates() {
+  rabbitmqctl --quiet eval '[gen_server:call(Cache, {unconditionally_clear_pem_cache, self()}) || Cache <- [ssl_pem_cache, ssl_pem_cache_dist]].' </dev/null
 }
+((${#certificates[@]} == 0)) || reloaded rabbitmq-certificate read_certificates "${certificates[@]}"
 
-definitions=$STEP_DIR/definitions.json
-rabbitmqctl --quiet export_definitions - </dev/null >"$definitions" 2>/dev/null || true
-permission='{"user": "openstack", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"}'
-account_works() {
-  local hash
-  hash=$(jq -r --argjson permission "$permission" 'select(.permissions | index($permission)) | .users[] |
-    select(.name == "openstack" and (.tags | index("administrator"))) | .password_hash' "$definitions") && [[ -n $hash ]] || return 1
-  base64 -d <<<"$hash" | head -c 4 >"$STEP_DIR/salt"
-  [[ $hash == "$(password_hash "$STEP_DIR/salt")" ]]
-}
-
-# By a file that only the broker can read: authenticate_user and change_password take a password from a terminal or from their
-# arguments, which everyone can see.
-set_password() {
-  local file=/var/lib/rabbitmq/openstack-ha-account.json status=0
-  install -o rabbitmq -g rabbitmq -m 600 /dev/null "$file"
-  head -c 4 /dev/urandom >"$STEP_DIR/salt"
-  password_hash "$STEP_DIR/salt" | jq -R --argjson permission "$permission" '{permissions: [$permission], users: [{name: "openstack",
-    password_hash: ., tags: ["administrator"], hashing_algorithm: "rabbit_password_hashing_sha256"}]}' >"$file"
-  rabbitmqctl --quiet import_definitions "$file" </dev/null >/dev/null || status=$?
-  rm -f "$file"
-  ((status == 0)) || fail "expected the account openstack in RabbitMQ, got an error from rabbitmqctl import_definitions. Fix: see the log"
-}
-
-account_works || change "account openstack" set_password
+read_definitions
+accounts_ready
 
 # The plan has no policies: the configuration defines the queues.
 policies() { jq -r '.policies[] | [.vhost, .name] | @tsv' "$definitions" 2>/dev/null || true; }

@@ -1,10 +1,24 @@
 # shellcheck shell=bash
 # rabbitmq, verify: the node runs in one cluster with a majority of the members, and knows of no partition and no alarm.
 
-# Not rabbitmqctl, which needs seconds of CPU time to start: on a busy host, it would run into the timeout.
+BETWEEN_NODES=/etc/rabbitmq/between-nodes.config
+
+# in_node: evaluates standard input there. Not by rabbitmqctl, which needs seconds of CPU time to start: on a busy host, it would run into
+# the timeout. erl_call is cheapest, but has no TLS.
+in_node() {
+  if [[ -e $BETWEEN_NODES ]]; then
+    HOME=/var/lib/rabbitmq ERL_CRASH_DUMP_SECONDS=0 timeout 45 nice -n -10 erl +S 1 +sbwt none +sbwtdcpu none +sbwtdio none -noinput -start_epmd false \
+      -dist_listen false -sname "check$BASHPID@$STEP_HOST" -kernel logger_level none -kernel net_setuptime 40 \
+      -proto_dist inet_tls -ssl_dist_optfile "$BETWEEN_NODES" \
+      -eval "rpc:call('rabbit@$STEP_HOST', erlang, apply, [fun() -> $(sed '$s/[.]$//') end, []]), halt()."
+  else
+    HOME=/var/lib/rabbitmq timeout 20 erl_call -R -sname "rabbit@$STEP_HOST" -fetch_stdout -no_result_term -e
+  fi
+}
+
 # It prints nothing unless RabbitMQ has started.
 node_status() {
-  HOME=/var/lib/rabbitmq timeout 20 erl_call -R -sname "rabbit@$STEP_HOST" -fetch_stdout -no_result_term -e <<'ERLANG'
+  in_node <<'ERLANG'
 true = rabbit:is_running(),
 Running = rabbit_nodes:list_running(),
 io:put_chars(rabbit_json:encode(#{

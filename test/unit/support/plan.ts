@@ -79,7 +79,10 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
     stack,
     preview,
   );
-  pulumi.runtime.setAllConfig(config, [`${project}:seed`, `${project}:secrets`]);
+  pulumi.runtime.setAllConfig(
+    config,
+    ["nextSeed", "secrets", "seed"].map((name) => `${project}:${name}`),
+  );
 
   // The program is its module's body: it runs again only if it is loaded again.
   const index = path.join(__dirname, "../../../index.ts");

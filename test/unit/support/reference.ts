@@ -33,11 +33,11 @@ export function optionsReference(
 
 function secretsTable(): string {
   const rows = Object.entries(secretCatalogue)
-    .filter(([, { of }]) => of === undefined)
+    .filter(([, { kind, of }]) => of === undefined && kind !== "certificate")
     .map(([name, { fixed, kind, meaning, per }]) => [
       `\`${name}${per === "host" ? "-HOST" : per === "name" ? "-BACKEND-OPTION" : ""}\``,
       kind === "password" ? kind : "key",
-      fixed ? `${meaning}. It can't be rotated yet` : meaning,
+      fixed ? `${meaning}. Only a new seed rotates it` : meaning,
     ]);
   return table(["Name", "Kind", "For"], rows);
 }

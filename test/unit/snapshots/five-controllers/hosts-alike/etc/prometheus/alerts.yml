@@ -160,7 +160,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.host }} reports:{{ range printf `topk(5, openstack_ha_attention{cloud="north-5",topic="certificate",host="%s"})` $labels.host | query }} {{ .Labels.text }}.{{ end }}'
-          description: A certificate that the stack names ends within 30 days. Replace its file, and run `./cloud up`.
+          description: A certificate that the stack names ends within 30 days. Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.
           runbook_url: https://cloud.north.example:9090/user/#CertificateExpires
       - alert: RabbitAlarm
         expr: rabbitmq_alarms_memory_used_watermark{cloud="north-5"} == 1 or rabbitmq_alarms_free_disk_space_watermark{cloud="north-5"} == 1
@@ -170,7 +170,7 @@ groups:
           severity: critical
         annotations:
           summary: RabbitMQ on {{ $labels.host }} blocks all senders
-          description: It has reached its limit of memory or disk. Look for a long queue with `rabbitmqctl list_queues`, or raise `rabbitmq.memoryHighWatermarkMiB`.
+          description: It has reached its limit of memory or disk. Look for a long queue with `rabbitmqctl list_queues --vhost NAME` in each of `list_vhosts`, or raise `rabbitmq.memoryHighWatermarkMiB`.
           runbook_url: https://cloud.north.example:9090/user/#RabbitAlarm
       - alert: RabbitMessagesWait
         expr: sum by (cloud) (rabbitmq_queue_messages_unacked{cloud="north-5"}) > 500
@@ -180,7 +180,7 @@ groups:
           severity: warning
         annotations:
           summary: services don't finish their messages
-          description: A daemon hangs, or has too much work. `rabbitmqctl list_queues name messages_unacknowledged` names its queue.
+          description: A daemon hangs, or has too much work. `rabbitmqctl list_queues --vhost NAME name messages_unacknowledged` names its queue, in one of `list_vhosts`.
           runbook_url: https://cloud.north.example:9090/user/#RabbitMessagesWait
       - alert: CephMetricsMissing
         expr: max by (cloud) (up{cloud="north-5",job="openstack-ha-ceph"}) == 0

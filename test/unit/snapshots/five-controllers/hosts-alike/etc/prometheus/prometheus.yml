@@ -5,180 +5,215 @@ global:
   scrape_timeout: 25s
 alerting:
   alertmanagers:
-    - static_configs:
+    - scheme: https
+      tls_config:
+        ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+        cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+        key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      static_configs:
         - targets:
-            - 172.20.0.11:9093
-            - 172.20.0.12:9093
-            - 172.20.0.13:9093
-            - 172.20.0.14:9093
-            - 172.20.1.5:9093
+            - 172.20.0.11:19093
+            - 172.20.0.12:19093
+            - 172.20.0.13:19093
+            - 172.20.0.14:19093
+            - 172.20.1.5:19093
 rule_files:
   - /etc/prometheus/alerts.yml
 scrape_configs:
   - job_name: openstack-ha-haproxy
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.11:8405
+          - 172.20.0.11:18405
         labels:
           cloud: north-5
           host: alpha
       - targets:
-          - 172.20.0.12:8405
+          - 172.20.0.12:18405
         labels:
           cloud: north-5
           host: bravo-2
       - targets:
-          - 172.20.0.13:8405
+          - 172.20.0.13:18405
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:8405
+          - 172.20.0.14:18405
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:8405
+          - 172.20.1.5:18405
         labels:
           cloud: north-5
           host: echo
   - job_name: openstack-ha-rabbitmq
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.11:15692
+          - 172.20.0.11:25692
         labels:
           cloud: north-5
           host: alpha
       - targets:
-          - 172.20.0.12:15692
+          - 172.20.0.12:25692
         labels:
           cloud: north-5
           host: bravo-2
       - targets:
-          - 172.20.0.13:15692
+          - 172.20.0.13:25692
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:15692
+          - 172.20.0.14:25692
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:15692
+          - 172.20.1.5:25692
         labels:
           cloud: north-5
           host: echo
   - job_name: openstack-ha-ceph
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.13:9283
+          - 172.20.0.13:19283
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:9283
+          - 172.20.0.14:19283
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:9283
+          - 172.20.1.5:19283
         labels:
           cloud: north-5
           host: echo
       - targets:
-          - 172.20.0.22:9283
+          - 172.20.0.22:19283
         labels:
           cloud: north-5
           host: golf
   - job_name: openstack-ha-exporters
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.11:9100
+          - 172.20.0.11:19100
         labels:
           cloud: north-5
           host: alpha
       - targets:
-          - 172.20.0.12:9100
+          - 172.20.0.12:19100
         labels:
           cloud: north-5
           host: bravo-2
       - targets:
-          - 172.20.0.13:9100
+          - 172.20.0.13:19100
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:9100
+          - 172.20.0.14:19100
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:9100
+          - 172.20.1.5:19100
         labels:
           cloud: north-5
           host: echo
       - targets:
-          - 172.20.0.21:9100
+          - 172.20.0.21:19100
         labels:
           cloud: north-5
           host: foxtrot
       - targets:
-          - 172.20.0.22:9100
+          - 172.20.0.22:19100
         labels:
           cloud: north-5
           host: golf
   - job_name: openstack-ha-mariadb-exporter
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.11:9104
+          - 172.20.0.11:19104
         labels:
           cloud: north-5
           host: alpha
       - targets:
-          - 172.20.0.12:9104
+          - 172.20.0.12:19104
         labels:
           cloud: north-5
           host: bravo-2
       - targets:
-          - 172.20.0.13:9104
+          - 172.20.0.13:19104
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:9104
+          - 172.20.0.14:19104
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:9104
+          - 172.20.1.5:19104
         labels:
           cloud: north-5
           host: echo
   - job_name: openstack-ha-prometheus
+    scheme: https
+    tls_config:
+      ca_file: /etc/ssl/openstack-ha/trust-hosts.pem
+      cert_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
+      key_file: /etc/ssl/openstack-ha/scraper-prometheus.pem
     static_configs:
       - targets:
-          - 172.20.0.11:9093
+          - 172.20.0.11:19093
         labels:
           cloud: north-5
           host: alpha
       - targets:
-          - 172.20.0.12:9093
+          - 172.20.0.12:19093
         labels:
           cloud: north-5
           host: bravo-2
       - targets:
-          - 172.20.0.13:9093
+          - 172.20.0.13:19093
         labels:
           cloud: north-5
           host: charlie
       - targets:
-          - 172.20.0.14:9093
+          - 172.20.0.14:19093
         labels:
           cloud: north-5
           host: delta
       - targets:
-          - 172.20.1.5:9093
+          - 172.20.1.5:19093
         labels:
           cloud: north-5
           host: echo

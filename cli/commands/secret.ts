@@ -1,0 +1,82 @@
+import type { Cloud } from "../../components/config";
+import { Journal } from "../../components/core/journal";
+import { readState } from "../../components/core/state";
+import { deployedSecurity } from "../../components/guards/security";
+import { ROTATION_STEPS } from "../../components/security/stages";
+import {
+  checkRotation,
+  keysForOthers,
+  leftToOperator,
+  warningOf,
+} from "../operations/rotation/advice";
+import { addNextSeed, forgetNextSeed, promoteSeed } from "../operations/rotation/seeds";
+import { moveServers, staleServers } from "../operations/rotation/servers";
+import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
+import { openStack } from "../project/engine";
+import { editableStack, stackCloud } from "../project/stack";
+import { writeOption } from "../project/stack-edit";
+import { stackSecrets } from "../project/state";
+import { ask } from "../terminal";
+import { run as up } from "./up";
+
+/** Three updates. The stack file says which one is due, so the same command goes on after an interruption. */
+export async function run(stack: string, { yes }: { readonly yes?: boolean }): Promise<number> {
+  editableStack(stack, "security");
+  const agrees = async (question: string): Promise<boolean> =>
+    yes === true || ask(`${question} [y/N]`, /^y(es)?$/i);
+  const step = (): Cloud["security"]["rotation"] => stackCloud(stack).security.rotation;
+  const apply = async (): Promise<void> => {
+    console.log(`\nNew seed: ${ROTATION_STEPS[step() ?? "done"]}.`);
+    await up(stack, { skipFirstServer: true, yes: true }, ["--skip-preview"]);
+  };
+  await openStack(stack);
+  const state = readState(stack);
+  const isResumed =
+    deployedSecurity(state)?.rotation === "offered" && new Journal(state).lastFinished;
+
+  if (!step() && stackSecrets(stack).nextSeed === undefined) {
+    await checkRotation(stackCloud(stack));
+    console.log(warningOf(stackCloud(stack)));
+    if (!(await agrees(`Replace all secrets of ${stack}?`))) return COULD_NOT_RUN;
+    addNextSeed(stackCloud(stack));
+  }
+  // In the last step, both are the new one.
+  const { nextSeed, seed } = stackSecrets(stack);
+  if (!step() && nextSeed !== seed) writeOption(stack, ["security", "rotation"], "offered");
+  if (step() === "offered") {
+    await apply();
+    const keys = keysForOthers(stackCloud(stack));
+    for (const line of keys) console.log(line);
+    // With --yes, nobody has seen new keys before this run.
+    if (keys.length > 0 && !(yes ? isResumed : await agrees("Have you added these keys?"))) {
+      console.log("Then run this command again.");
+      return COULD_NOT_RUN;
+    }
+    writeOption(stack, ["security", "rotation"], "used");
+  }
+  if (step() === "used") {
+    // A step of another service can fail when Ceph has its new key already.
+    await apply().catch((error: unknown) => {
+      console.error(
+        "warning: running servers may have Ceph's old key. Fix: finish this command soon",
+      );
+      throw error;
+    });
+    await moveServers(stackCloud(stack), console.log);
+    promoteSeed(stackCloud(stack));
+  }
+  await apply();
+  forgetNextSeed(stack);
+  const cloud = stackCloud(stack);
+  const stale = (await staleServers(cloud)).map(
+    ({ id }) => `Server ${id} still has Ceph's old key: openstack server reboot --hard ${id}`,
+  );
+  console.log(
+    [
+      "\nThe cloud has its new seed. Commit the stack file.",
+      ...stale,
+      ...leftToOperator(cloud),
+    ].join("\n"),
+  );
+  return stale.length > 0 ? FOUND_PROBLEM : 0;
+}

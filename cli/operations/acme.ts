@@ -1,0 +1,59 @@
+import { createPrivateKey } from "node:crypto";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import type { Cloud, StackSecrets } from "../../components/config";
+import { collect } from "../../components/core/process";
+import { printable } from "../../components/core/text";
+import { LETS_ENCRYPT } from "../../components/core/url";
+import { tlsKey } from "../../components/secrets";
+import { derivationKey } from "../../components/secrets/derive";
+
+/** Gets a certificate from the CA of `tls.acme`, by lego. HAProxy answers the CA's question by itself, so no host changes. */
+export async function orderCertificate(
+  cloud: Cloud,
+  secrets: StackSecrets,
+  request: string,
+): Promise<string> {
+  const { acme, name } = cloud.tls!;
+  const { directory = LETS_ENCRYPT, dns, email } = acme!;
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-acme-"));
+  try {
+    const keys = path.join(
+      folder,
+      "accounts",
+      new URL(directory).host.replace(":", "_"),
+      email,
+      "keys",
+    );
+    const key = createPrivateKey(tlsKey(derivationKey(cloud, secrets, "acme-account")));
+    fs.mkdirSync(keys, { recursive: true });
+    fs.writeFileSync(path.join(keys, `${email}.key`), key.export({ format: "pem", type: "sec1" }));
+    fs.writeFileSync(path.join(folder, "request"), request);
+    const flags = [
+      `path=${folder}`,
+      `server=${directory}`,
+      `email=${email}`,
+      "accept-tos",
+      `csr=${folder}/request`,
+      ...(dns ? [`dns=${dns}`] : ["http", `http.webroot=${folder}`]),
+    ];
+    const { status, stderr } = await collect(
+      "env",
+      ["lego", ...flags.map((flag) => `--${flag}`), "run"],
+      { timeout: 900_000 },
+    );
+    if (status === 127)
+      throw new Error("expected lego on this machine, got none. Fix: sudo apt-get install lego");
+    if (status === 0)
+      return fs.readFileSync(path.join(folder, "certificates", `${name}.crt`), "utf8");
+    const fix = dns
+      ? `set the variables of \`lego dnshelp -c ${dns}\``
+      : `run ./cloud up first, and let the CA reach port 80 of ${name}`;
+    throw new Error(
+      `expected a certificate for ${name}, got: ${printable(stderr.trim().split("\n").at(-1)!)}. Fix: ${fix}`,
+    );
+  } finally {
+    fs.rmSync(folder, { recursive: true });
+  }
+}

@@ -1,0 +1,66 @@
+import type { Cloud } from "../config";
+import { findSecret, OTHER, secretCatalogue } from "../config/secret-names";
+import { digest } from "../core/render";
+
+/** What decides a secret's value, besides the seed. Pure, and without a secret. */
+
+export type Versioned = Pick<Cloud, "hosts" | "secretVersions" | "security" | "stack" | "vips">;
+
+export const withoutOther = (name: string): string =>
+  name.startsWith(OTHER) ? name.slice(OTHER.length) : name;
+
+/** The name of a secret's value from the other seed. None unless the seed is being changed. */
+export function others({ security }: Pick<Cloud, "security">, name: string): string[] {
+  return security.rotation ? [OTHER + name] : [];
+}
+
+/** The number of the seed that it comes from. */
+export function generationOf(
+  { security: { generation, rotation } }: Pick<Cloud, "security">,
+  name: string,
+): number {
+  if (!rotation) return generation;
+  const hasMoved = rotation === "used" || secretCatalogue[withoutOther(name)]?.early === true;
+  return generation + Number(hasMoved !== name.startsWith(OTHER));
+}
+
+/** What a certificate says. Undefined for a CA's, and for other secrets. */
+export function claimsOf(
+  { hosts, vips }: Versioned,
+  secret: string,
+): { kind: string; names: string[] } | undefined {
+  if (secret === "tls-scraper") return { kind: "scraper", names: ["scraper"] };
+  const [, kind, name] = /^tls-(controller|host)-(.*)/.exec(secret) ?? [];
+  if (kind === undefined) return undefined;
+  const { addresses } = hosts.find((host) => host.name === name)!;
+  return {
+    kind,
+    names: [name!, addresses.management, ...(kind === "controller" ? [vips.internal] : [])],
+  };
+}
+
+/** The most of `secretVersions`. */
+export const PER_SEED = 1_000_000;
+
+/** Among those of one seed. */
+export function versionInSeed(cloud: Versioned, secret: string): number {
+  const name = withoutOther(secret).replace(/^ssh-known-/, "ssh-host-");
+  const claims = claimsOf(cloud, name);
+  if (claims) {
+    const hash = digest(JSON.stringify([claims, cloud.security.certificatesUntil]));
+    return 1 + (parseInt(hash.slice(0, 12), 16) % PER_SEED);
+  }
+  const version = cloud.secretVersions[name];
+  // A rotation's key has its number in its name.
+  return version === undefined || findSecret(name, new Set())?.per === "rotation" ? 1 : version;
+}
+
+/** What plans and hosts know a value by. */
+export function versionOf(cloud: Versioned, name: string): number {
+  return (generationOf(cloud, name) - 1) * PER_SEED + versionInSeed(cloud, name);
+}
+
+export function certificatesEnd({ security }: Pick<Cloud, "security">): Date {
+  const [year, month] = security.certificatesUntil.split("-").map(Number);
+  return new Date(Date.UTC(year!, month) - 1000);
+}

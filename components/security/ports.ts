@@ -1,0 +1,47 @@
+import type { Cloud, HostConfig } from "../config";
+import { type Port, PROXIED, type Service, tcp } from "../core/service";
+import { offersTls, type Secured, usesTls } from "./stages";
+
+/** Where daemons listen in each step of `security.tls`. */
+
+export const LOOPBACK = "127.0.0.1";
+
+/** Where a host's TLS proxy offers a daemon's port. */
+export const proxyPort = (port: number): number => port + 10_000;
+
+/** For a daemon behind the proxy. */
+export function listenAddress(
+  cloud: Secured,
+  { addresses }: Pick<HostConfig, "addresses">,
+): string {
+  return usesTls(cloud) ? LOOPBACK : addresses.management;
+}
+
+/** By which other hosts reach that daemon. */
+export const peerPort = (cloud: Secured, port: number): number =>
+  usesTls(cloud) ? proxyPort(port) : port;
+
+export function metricsPorts(
+  { monitoring }: Cloud,
+  { operations: { metricsPort } = {} }: Service,
+): Port[] {
+  return monitoring.enabled && metricsPort ? [tcp(metricsPort, "metrics", PROXIED)] : [];
+}
+
+/** The ports that a definition stands for. One behind the proxy stays in the list, because a VIP may have it. */
+export function openPorts(cloud: Secured, ports: readonly Port[]): Port[] {
+  return ports.flatMap((each): Port[] => {
+    const { clearPort, listens, port, protection } = each;
+    if (listens === false) return [];
+    if (protection.by === "proxy")
+      return offersTls(cloud)
+        ? [
+            { ...each, from: "all" },
+            { ...each, port: proxyPort(port) },
+          ]
+        : [each];
+    if (clearPort === undefined) return [each];
+    // Until its daemon has restarted in the last step, the clear port is still open.
+    return [{ ...each, port: clearPort }, ...(offersTls(cloud) ? [each] : [])];
+  });
+}

@@ -1,0 +1,42 @@
+import type { Cloud, HostConfig } from "../../config";
+import { ini, type IniSections } from "../../core/render";
+import type { ServiceFiles } from "../../core/service";
+import { identityFile, identityPath, TRUST_CONTROLLERS } from "../../security/identities";
+import { offersTls, requiresTls, usesTls } from "../../security/stages";
+
+/** TLS for MariaDB's clients, for Galera, and for the copy that a new member gets. */
+
+const IDENTITY = identityPath("controller", "mysql");
+
+export const MARIADB_CERTIFICATES = [IDENTITY, TRUST_CONTROLLERS];
+
+export function serverTls(cloud: Cloud): IniSections[string] {
+  return {
+    ...(offersTls(cloud) && { ssl_ca: TRUST_CONTROLLERS, ssl_cert: IDENTITY, ssl_key: IDENTITY }),
+    ...(requiresTls(cloud) && { require_secure_transport: "ON" }),
+  };
+}
+
+export function galeraTls(cloud: Cloud): Record<string, string> {
+  if (!offersTls(cloud)) return {};
+  return {
+    // Also with members that have no TLS yet.
+    ...(!requiresTls(cloud) && { "socket.dynamic": "ON" }),
+    "socket.ssl": "ON",
+    "socket.ssl_ca": TRUST_CONTROLLERS,
+    "socket.ssl_cert": IDENTITY,
+    "socket.ssl_key": IDENTITY,
+  };
+}
+
+export function mariadbTlsFiles(cloud: Cloud, host: Pick<HostConfig, "name">): ServiceFiles {
+  if (!offersTls(cloud)) return {};
+  // Both sides of a copy have to agree, so this changes in the step in which no member restarts.
+  const sst = usesTls(cloud)
+    ? { "ssl-mode": "VERIFY_CA", tca: TRUST_CONTROLLERS, tcert: IDENTITY, tkey: IDENTITY }
+    : { "ssl-mode": "DISABLED" };
+  return {
+    ...identityFile(cloud, host, "controller", "mysql"),
+    "/etc/mysql/mariadb.conf.d/91-openstack-ha-sst.cnf": { content: ini({ sst }) },
+  };
+}

@@ -1,0 +1,57 @@
+# shellcheck shell=bash
+# rabbitmq, start: each planned account has its password and its vhost, and former accounts are gone.
+
+definitions=$STEP_DIR/definitions.json
+
+read_definitions() { rabbitmqctl --quiet export_definitions - </dev/null >"$definitions" 2>/dev/null || true; }
+
+# password_hash SECRET: as RabbitMQ stores it: base64 of the salt (a file of four bytes) and of the SHA-256 of salt and password.
+password_hash() {
+  local digest
+  digest=$(cat "$STEP_DIR/salt" "$(secret_file "$1")" | sha256sum | head -c 64)
+  { cat "$STEP_DIR/salt" && basenc --base16 -d <<<"${digest^^}"; } | base64 -w 0
+}
+
+# permission USER VHOST
+permission() { printf '{"user": "%s", "vhost": "%s", "configure": ".*", "write": ".*", "read": ".*"}' "$1" "$2"; }
+
+# Only the account that all services of an older cloud share is an administrator.
+tags_of() { if [[ $1 == openstack ]]; then echo '["administrator"]'; else echo '[]'; fi; }
+
+# account_works USER VHOST SECRET
+account_works() {
+  local hash
+  hash=$(jq -r --argjson permission "$(permission "$@")" --argjson tags "$(tags_of "$1")" 'select(.permissions | index($permission)) |
+    .users[] | select(.name == $permission.user and .tags == $tags) | .password_hash' "$definitions") && [[ -n $hash ]] || return 1
+  base64 -d <<<"$hash" | head -c 4 >"$STEP_DIR/salt"
+  [[ $hash == "$(password_hash "$3")" ]]
+}
+
+# set_accounts "USER VHOST SECRET"...: by a file that only the broker can read. authenticate_user and change_password take a password
+# from a terminal or from their arguments, which everyone can see.
+set_accounts() {
+  local file=/var/lib/rabbitmq/openstack-ha-account.json status=0 each user vhost name
+  install -o rabbitmq -g rabbitmq -m 600 /dev/null "$file"
+  for each; do
+    read -r user vhost name <<<"$each"
+    head -c 4 /dev/urandom >"$STEP_DIR/salt"
+    password_hash "$name" | jq -R --argjson permission "$(permission "$user" "$vhost")" --argjson tags "$(tags_of "$user")" \
+      '{$permission, user: {name: $permission.user, password_hash: ., $tags, hashing_algorithm: "rabbit_password_hashing_sha256"}}'
+  done | jq -s '{permissions: map(.permission), users: map(.user), vhosts: (map({name: .permission.vhost}) | unique - [{name: "/"}])}' >"$file"
+  rabbitmqctl --quiet import_definitions "$file" </dev/null >/dev/null || status=$?
+  rm -f "$file"
+  return "$status"
+}
+
+accounts_ready() {
+  local user vhost name wrong=() planned=()
+  while read -r user vhost name; do
+    planned+=("$user")
+    account_works "$user" "$vhost" "$name" || wrong+=("$user $vhost $name")
+  done < <(param accounts)
+  # An import fails if another host creates the same vhost at that moment.
+  ((${#wrong[@]} == 0)) || change "account ${wrong[*]%% *}" wait_for 120 "RabbitMQ to import its accounts" set_accounts "${wrong[@]}"
+  for user in $(jq -r --arg managed "$(param managed)" '.users[].name | select(test($managed))' "$definitions"); do
+    [[ " ${planned[*]} " == *" $user "* ]] || change "no account $user" wait_for 60 "RabbitMQ to delete $user" rabbitmqctl --quiet delete_user "$user"
+  done
+}

@@ -1,0 +1,44 @@
+import type { Cloud, HostConfig } from "../../config";
+import type { ServiceFiles } from "../../core/service";
+import { identityFile, identityPath, TRUST_CONTROLLERS } from "../../security/identities";
+import { offersTls, requiresTls } from "../../security/stages";
+import { AMQP } from "./accounts";
+
+/** TLS for RabbitMQ's clients, and between its nodes. Streams follow the nodes. */
+
+const IDENTITY = identityPath("controller", "rabbitmq");
+
+export const RABBIT_CERTIFICATES = [IDENTITY, TRUST_CONTROLLERS];
+/** The scripts know it too. */
+export const BETWEEN_NODES = "/etc/rabbitmq/between-nodes.config";
+export const ERLANG_TLS = `-proto_dist inet_tls -ssl_dist_optfile ${BETWEEN_NODES}`;
+
+export function rabbitTlsFiles(cloud: Cloud, host: Pick<HostConfig, "name">): ServiceFiles {
+  if (!offersTls(cloud)) return {};
+  const both = `{cacertfile, "${TRUST_CONTROLLERS}"}, {certfile, "${IDENTITY}"}, {keyfile, "${IDENTITY}"}, {verify, verify_peer}`;
+  return {
+    ...identityFile(cloud, host, "controller", "rabbitmq"),
+    [BETWEEN_NODES]: {
+      content: `[{server, [${both}, {fail_if_no_peer_cert, true}]},\n {client, [${both}]}].\n`,
+    },
+  };
+}
+
+export function rabbitListeners(
+  cloud: Cloud,
+  { addresses: { management } }: Pick<HostConfig, "addresses">,
+): Record<string, string> {
+  return {
+    ...(requiresTls(cloud)
+      ? { "listeners.tcp": "none" }
+      : { "listeners.tcp.1": `${management}:${AMQP.clear}` }),
+    ...(offersTls(cloud) && {
+      "listeners.ssl.1": `${management}:${AMQP.tls}`,
+      ssl_handshake_timeout: String(30_000 * cloud.timeFactor),
+      "ssl_options.certfile": IDENTITY,
+      "ssl_options.keyfile": IDENTITY,
+      // Clients have passwords.
+      "ssl_options.verify": "verify_none",
+    }),
+  };
+}

@@ -1,0 +1,11 @@
+# Written by openstack-ha: a change made here is lost at the next `pulumi up`.
+"get_floatingip": "rule:admin_only or (role:reader and project_id:%(project_id)s) or rule:service_api"
+"get_network:provider:network_type": "rule:admin_only or rule:service_api"
+"get_network:provider:physical_network": "rule:admin_only or rule:service_api"
+"get_network:provider:segmentation_id": "rule:admin_only or rule:service_api"
+"get_network:segments": "rule:admin_only or rule:service_api"
+"get_port:resource_request": "rule:admin_only or rule:service_api"
+"get_security_group": "rule:admin_only or (role:reader and project_id:%(project_id)s) or rule:shared_security_group or rule:service_api"
+"get_segment": "rule:admin_only or rule:service_api"
+"get_subnet": "rule:admin_only or (role:reader and project_id:%(project_id)s) or rule:shared or rule:external_network or (role:reader and rule:network_owner) or rule:service_api"
+"create_port": "rule:admin_only or rule:service_api or (role:member and project_id:%(project_id)s and (rule:network_owner or rule:shared))"
