@@ -161,7 +161,7 @@ command("renew", "renew those that end soon, for review and the next up", certif
   "also those that are not due",
 );
 command("authority", "print the CA of the internal APIs", certificate).option(
-  "--request",
+  "--csr",
   "as a request, for your own CA to sign",
 );
 command("bake", "build the images of a lab's hosts; up does it too");

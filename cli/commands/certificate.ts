@@ -25,13 +25,13 @@ const DAYS = "825";
 interface Options {
   readonly force?: boolean;
   readonly name?: readonly string[];
-  readonly request?: boolean;
+  readonly csr?: boolean;
 }
 
 /** For the stack's own key, which is derived from its seed or is the secret tlsPrivateKey. */
 export async function run(
   stack: string,
-  { force = false, name: names, request }: Options,
+  { csr, force = false, name: names }: Options,
   verb: "authority" | "renew" | "request" | "self-sign",
   file = "",
 ): Promise<void> {
@@ -47,7 +47,7 @@ export async function run(
   if (verb === "authority") {
     const secrets = stackSecrets(stack);
     process.stdout.write(
-      request ? authorityRequest(cloud, secrets) : plainAuthorities(cloud, secrets, "controllers"),
+      csr ? authorityRequest(cloud, secrets) : plainAuthorities(cloud, secrets, "controllers"),
     );
     return;
   }

@@ -49,6 +49,6 @@ export function authorityRefusals(cloud: Cloud, secrets: StackSecrets): string[]
   if (signed.ca && signed.subject === own.subject && signed.publicKey.equals(own.publicKey))
     return [];
   return [
-    `security.authority: expected a CA with the stack's key and the subject ${own.subject}, got another certificate. Fix: have your CA sign \`./cloud certificate authority --request\` as an intermediate`,
+    `security.authority: expected a CA with the stack's key and the subject ${own.subject}, got another certificate. Fix: have your CA sign \`./cloud certificate authority --csr\` as an intermediate`,
   ];
 }

@@ -272,7 +272,7 @@ const BROKEN: Readonly<Record<string, Broken>> = {
   },
   "too little memory": {
     spoil: (f) => (f.hosts.ctl1!.memoryMiB = 2000),
-    expect: [["ctl1", "memory", "hosts[0].roles", /2000 MiB, but needs 3140 for controller/]],
+    expect: [["ctl1", "memory", "hosts[0].roles", /2000 MiB, but needs 3180 for controller/]],
   },
   "a kernel without Open vSwitch": {
     spoil: (f) => (f.hosts.net2!.openvswitch = false),

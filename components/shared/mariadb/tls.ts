@@ -32,7 +32,7 @@ export function galeraTls(cloud: Cloud): Record<string, string> {
 export function mariadbTlsFiles(cloud: Cloud, host: Pick<HostConfig, "name">): ServiceFiles {
   if (!offersTls(cloud)) return {};
   // Both sides of a copy have to agree, so this changes in the step in which no member restarts.
-  const sst = usesTls(cloud)
+  const sst: IniSections[string] = usesTls(cloud)
     ? { "ssl-mode": "VERIFY_CA", tca: TRUST_CONTROLLERS, tcert: IDENTITY, tkey: IDENTITY }
     : { "ssl-mode": "DISABLED" };
   return {

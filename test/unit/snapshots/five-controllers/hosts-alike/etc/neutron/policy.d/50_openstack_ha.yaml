@@ -8,4 +8,5 @@
 "get_security_group": "rule:admin_only or (role:reader and project_id:%(project_id)s) or rule:shared_security_group or rule:service_api"
 "get_segment": "rule:admin_only or rule:service_api"
 "get_subnet": "rule:admin_only or (role:reader and project_id:%(project_id)s) or rule:shared or rule:external_network or (role:reader and rule:network_owner) or rule:service_api"
+"update_port:device_id": "rule:default or rule:service_api"
 "create_port": "rule:admin_only or rule:service_api or (role:member and project_id:%(project_id)s and (rule:network_owner or rule:shared))"
