@@ -1,4 +1,5 @@
 import type { Cloud } from "../config";
+import { once } from "../config/once";
 import { findSecret, OTHER, secretCatalogue } from "../config/secret-names";
 import { digest } from "../core/render";
 
@@ -24,6 +25,8 @@ export function generationOf(
   return generation + Number(hasMoved !== name.startsWith(OTHER));
 }
 
+const byName = once((hosts: Cloud["hosts"]) => new Map(hosts.map((host) => [host.name, host])));
+
 /** What a certificate says. Undefined for a CA's, and for other secrets. */
 export function claimsOf(
   { hosts, vips }: Versioned,
@@ -32,7 +35,7 @@ export function claimsOf(
   if (secret === "tls-scraper") return { kind: "scraper", names: ["scraper"] };
   const [, kind, name] = /^tls-(controller|host)-(.*)/.exec(secret) ?? [];
   if (kind === undefined) return undefined;
-  const { addresses } = hosts.find((host) => host.name === name)!;
+  const { addresses } = byName(hosts).get(name!)!;
   return {
     kind,
     names: [name!, addresses.management, ...(kind === "controller" ? [vips.internal] : [])],

@@ -87,8 +87,8 @@ export const pacemaker: Service = {
       how: "reloads",
       what: "Corosync with another key",
       turns: false,
-      notice: "controllers may fence each other until all have the new key. Not tested yet",
-      apiCallsMayFail: true,
+      notice: "nobody: all controllers change it together",
+      apiCallsMayFail: false,
     },
     {
       files: ["/etc/corosync/corosync.conf"],
