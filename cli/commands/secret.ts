@@ -47,7 +47,7 @@ export async function run(stack: string, { yes }: { readonly yes?: boolean }): P
     await apply();
     const keys = keysForOthers(stackCloud(stack));
     for (const line of keys) console.log(line);
-    // With --yes, nobody has seen new keys before this run.
+    // With --yes, the operator can have added the keys only if an earlier run printed them.
     if (keys.length > 0 && !(yes ? isResumed : await agrees("Have you added these keys?"))) {
       console.log("Then run this command again.");
       return COULD_NOT_RUN;

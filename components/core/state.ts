@@ -1,3 +1,4 @@
+import type { Cloud } from "../config";
 import { pulumi } from "./pulumi";
 import { RUNNER, type StepDocument, withoutSudo } from "./document";
 
@@ -98,4 +99,10 @@ export function documentOf(
   return typeof text === "string" && text.startsWith("{")
     ? (JSON.parse(text) as StepDocument)
     : undefined;
+}
+
+/** The configuration that the state holds. That of an earlier release lacks the newer options. */
+export function deployedCloud(resources: State["resources"]): Partial<Cloud> | undefined {
+  return resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
+    Partial<Cloud> | undefined;
 }

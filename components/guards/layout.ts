@@ -1,7 +1,7 @@
 import type { Cloud, HostConfig } from "../config";
 import { volumeTypes } from "../config/backends";
 import { hasCompute, hasExternal } from "../config/layout";
-import { CLOUD, type State, nameOf } from "../core/state";
+import { deployedCloud, nameOf, type State } from "../core/state";
 import { plannedDisks } from "../openstack/nova-compute/disks";
 import { clusterOf } from "../shared/ceph-client/cluster";
 import { knownHosts } from "./host-life";
@@ -13,8 +13,7 @@ const NEW_CLOUD = "undo the change. For this layout, deploy a new stack and move
 export function layoutRefusals(cloud: Cloud, { resources }: State): string[] {
   const known = knownHosts(resources);
   if (known.length === 0) return [];
-  const last = resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
-    Partial<Cloud> | undefined;
+  const last = deployedCloud(resources);
   const before = last?.layout ? (last as Cloud) : withOnlyLayout({ ...cloud, ...last });
   // A host counts once it has been reached, and as drained once it is empty.
   const hosts = before.hosts.flatMap((host) =>

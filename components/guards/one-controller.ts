@@ -2,15 +2,14 @@ import { onHost, isLost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { hasOneController } from "../config/availability";
 import { knownHosts } from "./host-life";
-import { CLOUD, type State } from "../core/state";
+import { deployedCloud, type State } from "../core/state";
 
 /** What protects a cloud whose only controller has the only copy of the databases. */
 
 /** New controllers would be a majority with empty databases. */
 export function growthRefusals(cloud: Cloud, { resources }: State): string[] {
   // The known hosts alone don't tell: an interrupted first update may have reached only one of three controllers.
-  const last = resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
-    Cloud | undefined;
+  const last = deployedCloud(resources) as Cloud | undefined;
   const hadOne =
     last && hasOneController(last) && hasOneController({ hosts: knownHosts(resources) });
   if (!hadOne || hasOneController(cloud)) return [];

@@ -3,7 +3,7 @@ import { type Cloud, type HostConfig, presentHosts, type Role } from "../config"
 import type { StepDocument } from "../core/document";
 import { type Task, taskDocument } from "../core/jobs";
 import type { Service } from "../core/service";
-import { CLOUD, documentOf, type State } from "../core/state";
+import { deployedCloud, documentOf, type State } from "../core/state";
 import { grouped, plural } from "../core/text";
 import { aptParams } from "../operations/updates/apt";
 import { RECORD, recordText, updatedUnits, updateOf } from "../operations/updates/updates";
@@ -39,8 +39,7 @@ export function inOrder<T extends Turn>(turns: readonly T[]): T[] {
 
 /** The update comes before the same `up`'s other changes, so its checks have to expect the cloud as it is. */
 function asDeployed(planned: Cloud, resources: State["resources"]): Cloud {
-  const last = (resources.find(({ type }) => type === CLOUD)?.outputs?.configuration ??
-    planned) as Cloud;
+  const last = (deployedCloud(resources) ?? planned) as Cloud;
   const present = new Set(presentHosts(planned.hosts).map(({ name }) => name));
   return {
     ...planned,

@@ -1,7 +1,7 @@
 import type { Cloud } from "../config";
 import { TLS_STAGES } from "../config/security";
 import { Journal } from "../core/journal";
-import { CLOUD, type State } from "../core/state";
+import { deployedCloud, type State } from "../core/state";
 import { ROTATION_STEPS, TLS_STEPS } from "../security/stages";
 import { knownHosts } from "./host-life";
 
@@ -9,15 +9,10 @@ import { knownHosts } from "./host-life";
 
 type Security = Pick<Cloud["security"], "generation" | "rotation" | "tls">;
 
-function deployed({ resources }: State): Partial<Cloud> | undefined {
-  return resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
-    Partial<Cloud> | undefined;
-}
-
 /** What the last update wanted. Undefined for a new cloud. */
 export function deployedSecurity(state: State): Security | undefined {
   if (knownHosts(state.resources).length === 0) return undefined;
-  return deployed(state)?.security ?? { generation: 1, tls: "off" };
+  return deployedCloud(state.resources)?.security ?? { generation: 1, tls: "off" };
 }
 
 const seedStep = ({ generation, rotation }: Security): number =>
@@ -26,7 +21,7 @@ const seedStep = ({ generation, rotation }: Security): number =>
 export function securityRefusals(cloud: Cloud, state: State): string[] {
   const [was, now] = [deployedSecurity(state), cloud.security];
   if (!was) return [];
-  if (deployed(state)?.ceph?.encrypt && !cloud.ceph.encrypt)
+  if (deployedCloud(state.resources)?.ceph?.encrypt && !cloud.ceph.encrypt)
     return ["ceph.encrypt: encrypted OSDs stay so. Fix: set it to true"];
   const tls = TLS_STAGES.indexOf(now.tls) - TLS_STAGES.indexOf(was.tls);
   const seed = seedStep(now) - seedStep(was);
@@ -48,7 +43,7 @@ export function securityRefusals(cloud: Cloud, state: State): string[] {
 
 /** Every host has to take every step. But one that dies during a rotation must not keep the leaked secrets valid. */
 export function stepRefusals({ hosts }: Cloud, state: State): string[] {
-  const absent = [...hosts, ...(deployed(state)?.hosts ?? [])].find(
+  const absent = [...hosts, ...(deployedCloud(state.resources)?.hosts ?? [])].find(
     (host) => host.state === "absent",
   );
   if (absent && !deployedSecurity(state)?.rotation)

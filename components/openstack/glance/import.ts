@@ -7,7 +7,7 @@ import type { ServiceFiles } from "../../core/service";
 import { MORE_RULES } from "../../hosts/firewall";
 import { proxyPort } from "../../security/ports";
 import { offersTls } from "../../security/stages";
-import { tunnelPort } from "../../shared/memcached/memcached";
+import { MEMCACHED_PORT, tunnelPort } from "../../shared/memcached/memcached";
 import { BARBICAN_PORT, KEYSTONE_PORT } from "../oslo";
 
 /** Image import works on users' files and URLs. It must neither fill a controller's disk nor fetch from the site's own networks. */
@@ -46,7 +46,7 @@ function rules(cloud: Cloud, port: number): string {
   const { ceph, hosts, networks, vips } = cloud;
   const own = [
     port,
-    11211,
+    MEMCACHED_PORT,
     ...(offersTls(cloud)
       ? [proxyPort(port), ...hostsWith(cloud, "controller").map((_, i) => tunnelPort(i))]
       : []),
