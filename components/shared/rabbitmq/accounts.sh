@@ -16,7 +16,13 @@ password_hash() {
 permission() { printf '{"user": "%s", "vhost": "%s", "configure": ".*", "write": ".*", "read": ".*"}' "$1" "$2"; }
 
 # Only the account that all services of an older cloud share is an administrator.
-tags_of() { if [[ $1 == openstack ]]; then echo '["administrator"]'; else echo '[]'; fi; }
+tags_of() { if [[ $1 == openstack ]]; then echo '["administrator"]'; else echo '["openstack-ha"]'; fi; }
+
+# accounts_of cloud|operator: a tag tells them apart, because an operator's account may have a service's name.
+accounts_of() {
+  jq -r --arg owner "$1" '.users[] |
+    select((.name == "guest" or .name == "openstack" or any(.tags[]; . == "openstack-ha")) == ($owner == "cloud")) | .name' "$definitions"
+}
 
 # account_works USER VHOST SECRET
 account_works() {
@@ -47,11 +53,13 @@ accounts_ready() {
   local user vhost name wrong=() planned=()
   while read -r user vhost name; do
     planned+=("$user")
+    ! grep -qxF "$user" <<<"$(accounts_of operator)" ||
+      fail "expected no RabbitMQ account $user, got one that this cloud didn't create. Fix: give its client another, then rabbitmqctl delete_user $user"
     account_works "$user" "$vhost" "$name" || wrong+=("$user $vhost $name")
   done < <(param accounts)
   # An import fails if another host creates the same vhost at that moment.
   ((${#wrong[@]} == 0)) || change "account ${wrong[*]%% *}" wait_for 120 "RabbitMQ to import its accounts" set_accounts "${wrong[@]}"
-  for user in $(jq -r --arg managed "$(param managed)" '.users[].name | select(test($managed))' "$definitions"); do
+  for user in $(accounts_of cloud); do
     [[ " ${planned[*]} " == *" $user "* ]] || change "no account $user" wait_for 60 "RabbitMQ to delete $user" rabbitmqctl --quiet delete_user "$user"
   done
 }

@@ -45,6 +45,3 @@ export function busAccounts({ cloud, services }: Target): Account[] {
     ),
   );
 }
-
-/** Accounts with these names go when the plan lacks them. Others are the operator's. */
-export const MANAGED_USERS = `^(${["guest", SHARED.user, ...Object.keys(secretCatalogue).flatMap((name) => /^(.*)-bus$/.exec(name)?.[1] ?? [])].join("|")})(-[0-9]+)?$`;

@@ -14,7 +14,7 @@ import {
 import { tlsSecrets } from "../../security/identities";
 import { listenAddress } from "../../security/ports";
 import { offersTls } from "../../security/stages";
-import { AMQP, busAccounts, MANAGED_USERS } from "./accounts";
+import { AMQP, busAccounts } from "./accounts";
 import { METRICS_PORT, operations } from "./operations";
 import {
   BETWEEN_NODES,
@@ -116,7 +116,6 @@ export const rabbitmq: Service = {
             agreed: AGREED,
             certificates: offersTls(cloud) ? RABBIT_CERTIFICATES : [],
             files: SETTINGS,
-            managed: MANAGED_USERS,
             rejoin: REJOIN,
           }),
           secrets: [...accounts.map(({ password }) => password), ...tlsSecrets(cloud, host)],
