@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import type { Service } from "../core/service";
 import { servicesOf } from "../services";
@@ -13,6 +14,7 @@ import { clockOffsets, wrongClocks } from "./clocks";
  */
 
 const REPEAT_SECONDS = 2;
+const SLOW_SECONDS = 5;
 
 export interface Health {
   readonly service: string;
@@ -69,11 +71,12 @@ export async function cloudHealth(
   cloud: Cloud,
   isWanted: (check: Pick<Health, "host" | "service">) => boolean = () => true,
 ): Promise<Health[]> {
+  const inTurn = staggered(cloud);
   const asked = presentHosts(cloud.hosts).map(async (host) => {
     const entries = servicesOf(cloud, host).filter(({ name }) =>
       isWanted({ host: host.name, service: name }),
     );
-    return entries.length > 0 ? hostHealth(cloud, host, entries) : [];
+    return entries.length > 0 ? inTurn(() => hostHealth(cloud, host, entries)) : [];
   });
   const health = (await Promise.all(asked)).flat();
   const hasClock = ({ ok, service }: Health): boolean => ok && service === "base";
@@ -83,6 +86,25 @@ export async function cloudHealth(
     const detail = hasClock(each) ? clocks.get(each.host) : undefined;
     return detail === undefined ? each : { ...each, ok: false, detail };
   });
+}
+
+/**
+ * A lab's hosts share this machine's processors. On a small one, all their checks at once would keep users' requests waiting for seconds.
+ * So a host begins when the one before has ended, or is slow.
+ */
+function staggered({ backend }: Cloud): <T>(ask: () => Promise<T>) => Promise<T> {
+  if (backend !== "lab" || availableParallelism() > 4) return (ask) => ask();
+  let turn: Promise<unknown> = Promise.resolve();
+  return (ask) => {
+    const answer = turn.then(ask);
+    turn = turn.then(() =>
+      Promise.race([
+        Promise.allSettled([answer]),
+        setTimeout(1000 * SLOW_SECONDS, 0, { ref: false }),
+      ]),
+    );
+    return answer;
+  };
 }
 
 async function hostHealth(

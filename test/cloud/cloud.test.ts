@@ -99,7 +99,8 @@ test.serial(
       ),
     );
     t.regex(await printed("preview --diff"), /^ +\+ .*fall 3 rise 2/m);
-    const client = new TokenClient(lab);
+    // This is about refused and cut requests. How long the others take depends on the machine.
+    const client = new TokenClient(lab, 15_000);
     client.start();
     t.is((await scratch.pulumi("up", "--yes", "--skip-preview")).status, 0);
     await client.stop();

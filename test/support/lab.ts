@@ -166,7 +166,7 @@ class HttpClient {
 
 /** Requests tokens through the public VIP. */
 export class TokenClient extends HttpClient {
-  constructor({ outputs }: Lab) {
+  constructor({ outputs }: Lab, timeout = 3000) {
     const request = {
       url: `${outputs.authUrl}/auth/tokens`,
       method: "POST",
@@ -174,7 +174,7 @@ export class TokenClient extends HttpClient {
       body: tokenRequest({ user: "admin", password: outputs.adminPassword, project: "admin" }),
       good: 201,
     } as const;
-    super(request, 3000);
+    super(request, timeout);
   }
 }
 
