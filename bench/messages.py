@@ -5,6 +5,7 @@ Prints the longest time in seconds in which RabbitMQ confirmed none, and how man
 """
 
 import re
+import ssl
 import sys
 import time
 
@@ -12,6 +13,7 @@ import kombu
 
 with open("/etc/nova/nova.conf", encoding="utf-8") as file:
     NODES = re.search(r"^transport_url = rabbit://(.*)/", file.read(), re.M)[1].split(",")
+TLS = NODES[0].endswith(":5671") and {"ca_certs": "/etc/ssl/openstack-ha/trust-controllers.pem", "cert_reqs": ssl.CERT_REQUIRED}
 SECONDS = float(sys.argv[1])
 # It expires by itself: a node that just left would hold up its deletion.
 QUEUE = kombu.Queue(f"bench-{time.time():.0f}", durable=True, expires=SECONDS + 300, queue_arguments={"x-queue-type": "quorum"})
@@ -22,7 +24,7 @@ def connected(work, end):
     while time.monotonic() < end:
         options = {"confirm_publish": True, "max_retries": 1, "read_timeout": 3}
         try:
-            with kombu.Connection(f"amqp://{NODES[0]}//", connect_timeout=2, transport_options=options) as connection:
+            with kombu.Connection(f"amqp://{NODES[0]}//", connect_timeout=2, ssl=TLS, transport_options=options) as connection:
                 return work(connection)
         except Exception as error:  # whatever it is: nothing was confirmed
             print(f"{NODES[0].split('@')[1]}: {error}", file=sys.stderr)

@@ -44,14 +44,14 @@ test.serial("one controller imports the image that another has received", async 
   const curl = (to: string, options: string): Promise<string> =>
     site.on(
       "ctl1",
-      `curl -fsS --header @- http://10.93.0.${to} ${options}`,
+      `curl -fsS --header @- https://10.93.0.${to} ${options}`,
       `X-Auth-Token: ${api.header}`,
     );
   await curl(
-    `11:9292${image}/stage`,
+    `11:19292${image}/stage`,
     "--upload-file /usr/bin/bash --header Content-Type:application/octet-stream",
   );
-  await curl(`12:9292${image}/import`, `--json '{"method": {"name": "glance-direct"}}'`);
+  await curl(`12:19292${image}/import`, `--json '{"method": {"name": "glance-direct"}}'`);
   t.truthy(await (await member()).when("image", image, "active"));
 });
 
