@@ -11,6 +11,7 @@ import { Guards } from "./guards";
 import { interrupted } from "./guards/messages";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
+import { deployedHistory, nextHistory } from "./release/history";
 import { Secrets } from "./secrets";
 import { hasCompute } from "./services";
 import { useTimeFactor } from "./core/time";
@@ -64,7 +65,8 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     const secrets = new Secrets(cloud);
     const journal = new Journal(state);
     const context = { cloud, secrets, journal, inCloud, hosts: hosts(cloud, secrets, inCloud) };
-    this.#deployed = new Deployment(context).all();
+    const releases = nextHistory(cloud, deployedHistory(state, journal));
+    this.#deployed = new Deployment(context, releases).all();
     this.#login = adminLogin(context);
 
     this.configuration = cloud;
@@ -81,7 +83,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     this.dashboardUrl = pulumi.output(hasCompute(cloud) ? dashboardUrl(cloud) : undefined);
     this.adminPassword = this.outputs.adminPassword;
     // None of these may wait for a step: the journal has to be in the state before the first one.
-    this.registerOutputs({ ...planned, configuration: cloud, journal: journal.entries });
+    this.registerOutputs({ ...planned, configuration: cloud, journal: journal.entries, releases });
 
     open(
       this.#guard(guards, journal, planned).catch((error: unknown) => {

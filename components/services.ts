@@ -35,6 +35,7 @@ import { logs } from "./operations/logs/logs";
 import { mariadbExporter } from "./operations/mariadb-exporter/mariadb-exporter";
 import { metricsProxy } from "./operations/metrics-proxy/metrics-proxy";
 import { prometheus } from "./operations/prometheus/prometheus";
+import { release } from "./operations/release/release";
 import { restore } from "./operations/restore/restore";
 import { time } from "./operations/time/time";
 import { updates } from "./operations/updates/updates";
@@ -93,6 +94,7 @@ const ALL = {
   time,
   logs,
   updates,
+  release,
   backup,
   restore,
   "metrics-proxy": metricsProxy,

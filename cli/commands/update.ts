@@ -3,12 +3,14 @@ import * as path from "node:path";
 import { Document, isScalar, visit } from "yaml";
 import { needHostFiles } from "../../components/access/ssh";
 import { parseSource } from "../../components/config";
+import type { Source } from "../../components/config/source";
 import { valueAt, withValue } from "../../components/config/tree";
 import { closedBy, type UpdateRecord } from "../../components/config/update-record";
 import { ROOT } from "../../components/core/paths";
 import { plural, some } from "../../components/core/text";
 import { useTimeFactor } from "../../components/core/time";
 import { snapshot as snapshotOption } from "../../components/operations/updates/options";
+import { updateLock } from "../operations/lock";
 import { survey } from "../operations/survey";
 import { forThisStack } from "../program";
 import { stackSource } from "../project/stack";
@@ -29,14 +31,26 @@ export async function run(stack: string, { to }: { readonly to?: string }): Prom
   const snapshot = nextSnapshot(cloud.updates.snapshot, to);
   needHostFiles(stack);
   const record = await survey(cloud, snapshot);
-  if (record.groups.length === 0) {
-    console.log("All hosts are up to date.");
-    return;
-  }
+  const files = [
+    await updateLock(cloud, to && snapshot),
+    writeRecord(stack, source, record),
+  ].filter((file) => file !== undefined);
+  console.log(
+    files.length === 0
+      ? "All hosts are up to date."
+      : forThisStack(
+          `\nCommit ${files.join(" and ")} with the stack file. To apply them: ./cloud up`,
+        ),
+  );
+}
+
+/** @returns its path, or undefined if it would be empty. */
+function writeRecord(stack: string, source: Source, record: UpdateRecord): string | undefined {
+  if (record.groups.length === 0) return undefined;
   const file = `updates/${stack}.yaml`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
   fs.writeFileSync(path.join(ROOT, file), recordYaml(record));
-  for (const [option, value] of Object.entries({ snapshot, record: file })) {
+  for (const [option, value] of Object.entries({ snapshot: record.snapshot, record: file })) {
     if (valueAt(source.raw, ["updates", option]) === value) continue;
     writeOption(stack, ["updates", option], value);
   }
@@ -47,7 +61,7 @@ export async function run(stack: string, { to }: { readonly to?: string }): Prom
   closes: ${some(closedBy(group)) || "no CVE"}
   ${group.reboot ? "reboots" : `restarts: ${group.restarts.join(", ") || "nothing"}`}`);
   }
-  console.log(forThisStack(`\nCommit ${file} with the stack file. To apply them: ./cloud up`));
+  return file;
 }
 
 export function nextSnapshot(last = "", to?: string, time = new Date()): string {

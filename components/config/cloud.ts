@@ -1,5 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
+import type { Lock } from "./release";
 import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
 import type { Layout, PhysicalNetwork } from "./layout";
@@ -138,6 +139,8 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly tls?: TlsOptions;
   /** What `updates.record` says. */
   readonly update?: UpdateRecord;
+  /** What `updates.lock` says. */
+  readonly lock?: Lock;
   /** By id. */
   readonly hosts: readonly HostConfig[];
   readonly lab: DeepReadonly<Settings["lab"]> & {

@@ -1,9 +1,10 @@
 import type { Receiver } from "./given-secrets";
+import { parseLock } from "./release";
 import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
-/** The rules for `backup`, `logs`, `monitoring` and `updates`. */
+/** The rules for `backup`, `logs`, `monitoring`, `release` and `updates`. */
 export function checkOperations(candidate: Candidate, report: Report): void {
   const { backup, logs } = candidate.settings;
   for (const [name, block] of Object.entries({ backup, logs }))
@@ -11,6 +12,7 @@ export function checkOperations(candidate: Candidate, report: Report): void {
   checkRepository(candidate, report);
   checkReceivers(candidate, report);
   checkUpdates(candidate, report);
+  checkRelease(candidate, report);
 }
 
 function checkRepository({ settings: { backup } }: Candidate, report: Report): void {
@@ -83,5 +85,29 @@ function recordProblem(text: string | undefined, snapshot = "none"): string | un
     return found === snapshot ? undefined : `is for ${found}, but updates.snapshot is ${snapshot}`;
   } catch (error) {
     return `cannot be read (${(error as Error).message.split("\n")[0]!})`;
+  }
+}
+
+function checkRelease(
+  { settings: { finalRelease, release, updates }, texts }: Candidate,
+  report: Report,
+): void {
+  if (finalRelease && release && finalRelease > release)
+    report(
+      "finalRelease",
+      `expected ${release}, as in release, got ${finalRelease}`,
+      "remove it, or raise release",
+    );
+  if (!updates?.lock) return;
+  try {
+    const content = texts[updates.lock];
+    if (content === undefined) throw new Error("it does not exist");
+    parseLock(content);
+  } catch (error) {
+    report(
+      "updates.lock",
+      `${updates.lock}: ${(error as Error).message}`,
+      "remove the option, and run ./cloud update",
+    );
   }
 }

@@ -5,6 +5,7 @@ import { explain } from "./explain";
 import { withLabDefaults } from "./lab-defaults";
 import { libvirtOptions } from "./libvirt";
 import { formatAddress, parseAddress, parseCidr, upperHalf } from "./network";
+import { parseLock } from "./release";
 import {
   acceptedSchema,
   configSchema,
@@ -177,6 +178,7 @@ function complete(
     ...(settings.backup && { backup: withAuthority(settings.backup, texts) }),
     ...(settings.logs && { logs: withAuthority(settings.logs, texts) }),
     ...(settings.updates.record && { update: parseRecord(texts[settings.updates.record]!) }),
+    ...(settings.updates.lock && { lock: parseLock(texts[settings.updates.lock]!) }),
     hosts: settings.hosts
       .map((host) => hostConfig(host, bases, withBmcs, shape))
       .sort((a, b) => a.id - b.id),

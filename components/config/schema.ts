@@ -19,6 +19,7 @@ import {
   plainName,
 } from "./primitives";
 import { withPrefix } from "./network";
+import { DEBIANS_RELEASE, releaseName, RELEASES } from "./release";
 import { acme, security } from "./security";
 import { valueAt } from "./tree";
 
@@ -537,6 +538,14 @@ const configValue = z.union([z.string(), z.number(), z.boolean()]);
 export const minimumSeedLength = 32;
 
 export const configSchema = z.strictObject({
+  release: releaseName
+    .describe(
+      `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. Default ${DEBIANS_RELEASE}.`,
+    )
+    .default(DEBIANS_RELEASE),
+  finalRelease: releaseName
+    .describe("Declares the upgrade to this release final, which ends the way back. Default: none.")
+    .optional(),
   region: text(
     /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,62})$/,
     "is not a valid region name",

@@ -64,7 +64,7 @@ function namedFiles(
     isMap(inventory) && inventory.bmc,
   ]
     .filter(isMap)
-    .flatMap((each) => [each.certificate, each.authority, each.record])
+    .flatMap((each) => [each.certificate, each.authority, each.record, each.lock])
     .filter((value) => typeof value === "string");
   return Object.fromEntries(
     paths.flatMap((name) => {

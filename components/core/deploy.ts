@@ -1,11 +1,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Cloud, presentHosts } from "../config";
 import { remember } from "../config/once";
+import { copyEnvironment } from "../release/copy";
+import { nextHistory } from "../release/history";
+import { Moves } from "../release/moves";
 import type { Secrets } from "../secrets";
 import { claimsOf } from "../secrets/versions";
 import { hostTlsFiles } from "../security/identities";
 import { offersTls } from "../security/stages";
-import { type Files, secretsIn, type Stage, type StepContent } from "./document";
+import { type DocumentArgs, type Files, secretsIn, type Stage, type StepContent } from "./document";
 import type { Host } from "../hosts/host";
 import { Member } from "../hosts/members";
 import {
@@ -76,7 +79,14 @@ export class Deployment {
   private readonly secretsOfRoles = new Map<string, Sent>();
   private registered: Registration | undefined;
 
-  constructor(private readonly context: Context) {}
+  private readonly moves: Moves;
+
+  constructor(
+    private readonly context: Context,
+    releases = nextHistory(context.cloud, undefined),
+  ) {
+    this.moves = new Moves(context, releases, this);
+  }
 
   /** All steps of all services, and what the cloud's API makes. */
   all(): Deployed {
@@ -87,6 +97,7 @@ export class Deployment {
       for (const stage of stagesOf(each)) this.on(stepName(each, stage));
     }
     const stops = removedServices(this.context).flatMap((each) => this.stop(each));
+    const moves = this.moves.all();
     const registration = this.registration();
     const content =
       whole && cloud.content.enabled
@@ -112,7 +123,7 @@ export class Deployment {
       this.onAll(stepName(each, stagesOf(each).at(-1)!)),
     );
     return {
-      steps: [...[...this.steps.keys()].flatMap((name) => this.onAll(name)), ...stops],
+      steps: [...[...this.steps.keys()].flatMap((name) => this.onAll(name)), ...stops, ...moves],
       content,
       networkIds: {
         ...(content?.externalNetworkId && { [EXTERNAL]: content.externalNetworkId }),
@@ -124,25 +135,34 @@ export class Deployment {
 
   /** Stops a service that was removed, once no HAProxy sends requests to it. */
   private stop(entry: Service): Step[] {
+    return presentHosts(hostsRunning(this.context, entry)).map((host) =>
+      this.declare(entry, "stop", host, stopContent(entry), this.onAll("haproxy.start")),
+    );
+  }
+
+  /** One step. It also waits until its host is ready for steps. */
+  declare(
+    entry: Service,
+    stage: Stage,
+    host: Host,
+    content: StepContent & Pick<DocumentArgs, "configuration">,
+    after: readonly pulumi.Resource[],
+  ): Step {
     const { cloud, journal, secrets: secretsFrom } = this.context;
-    return presentHosts(hostsRunning(this.context, entry)).map(
-      (host) =>
-        new Step(
-          `${entry.name}-stop-${host.name}`,
-          {
-            ...stopContent(entry),
-            host,
-            journal,
-            secretsFrom,
-            service: entry.name,
-            stage: "stop",
-            timeFactor: cloud.timeFactor,
-          },
-          {
-            parent: this.component(entry),
-            dependsOn: [...this.ready(host), ...this.onAll("haproxy.start")],
-          },
-        ),
+    const ready =
+      entry.name === "base" ? [...host.up, this.runner(host), this.store(host)] : this.ready(host);
+    return new Step(
+      `${entry.name}-${stage}-${host.name}`,
+      {
+        ...content,
+        host,
+        journal,
+        secretsFrom,
+        service: entry.name,
+        stage,
+        timeFactor: cloud.timeFactor,
+      },
+      { parent: this.component(entry), dependsOn: [...ready, ...after] },
     );
   }
 
@@ -173,40 +193,40 @@ export class Deployment {
     const stages = stagesOf(entry);
     const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
     const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
+    if (stage === "configure" && entry.upgrade) here.push("release.configure");
+    const inOrder = this.moves.before(entry, stage);
     const steps = new Map<string, Step>();
     const create = (host: Host, others: readonly Step[]): void => {
       const reads = [
         ...(stage === "start" && entry.stages.configure ? [stepName(entry, "configure")] : []),
         ...(plan.reads ?? []),
       ].flatMap((name) => this.on(name).get(host.name)?.document ?? []);
-      const step = new Step(
-        `${entry.name}-${stage}-${host.name}`,
-        {
-          ...contentOf(this.context, entry, stage, host),
-          host,
-          service: entry.name,
-          stage,
-          journal: this.context.journal,
-          secretsFrom: this.context.secrets,
-          timeFactor: this.context.cloud.timeFactor,
-          ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
-        },
-        {
-          parent: this.component(entry),
-          dependsOn: [
-            ...(entry.name === "base"
-              ? [...host.up, this.runner(host), this.store(host)]
-              : this.ready(host)),
-            ...here.flatMap((name) => this.on(name).get(host.name) ?? []),
-            ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
-            ...(stage === "start" ? this.needs(entry, host) : []),
-            ...others,
-          ],
-        },
-      );
-      steps.set(host.name, step);
+      const halt = stage === "start" ? this.moves.halt(entry, host) : [];
+      reads.push(...halt.map(({ document }) => document));
+      const content = {
+        ...contentOf(this.context, entry, stage, host),
+        ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
+      };
+      const after = [
+        ...here.flatMap((name) => this.on(name).get(host.name) ?? []),
+        ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
+        ...(stage === "start" ? this.needs(entry, host) : []),
+        ...(stepName(entry, stage) === "release.configure"
+          ? [
+              copyEnvironment(this.context.cloud, host, {
+                parent: this.component(entry),
+                dependsOn: [...this.ready(host)],
+              }),
+            ]
+          : []),
+        ...inOrder,
+        ...halt,
+        ...others,
+      ];
+      steps.set(host.name, this.declare(entry, stage, host, content, after));
     };
-    const { last = () => false } = plan;
+    const trial = stage === "start" && this.moves.hasTrial(entry) ? hosts[0] : undefined;
+    const last = (host: Host): boolean => (trial ? host !== trial : (plan.last?.(host) ?? false));
     for (const host of hosts) if (!last(host)) create(host, []);
     const others = [...steps.values()];
     for (const host of hosts) if (last(host)) create(host, others);

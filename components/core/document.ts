@@ -11,6 +11,9 @@ import { PACKAGE } from "./paths";
 export const RUNNER = "/usr/local/sbin/openstack-ha-step";
 /** scripts/lib/freeze.py on a host. */
 export const FREEZE = "/usr/local/lib/openstack-ha/freeze.py";
+/** scripts/lib/patched.py on a host. */
+export const PATCHED = "/usr/local/lib/openstack-ha/patched.py";
+
 const SUDO = "sudo -n ";
 
 /** A command as it is sent to a host, which may be reached as somebody else than root. */
@@ -49,7 +52,11 @@ export interface StepDocument {
 }
 
 /** The stages of every service, the same for all; a service leaves out what it has no need of. `stop` follows its removal. */
-export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify" | "stop";
+export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify" | "stop" | MoveStage;
+
+/** Only in a cloud that has changed its release (components/release/moves.ts). */
+export const MOVE_STAGES = ["check", "backup", "expand", "halt", "revert", "contract"] as const;
+export type MoveStage = (typeof MOVE_STAGES)[number];
 
 /** A file as the plan shows it: secrets stand in it as `${secret:NAME}` and are filled in on the host. */
 export interface FileSpec {
@@ -141,6 +148,13 @@ const DEFAULT_TIMEOUT: Readonly<Record<Stage, number>> = {
   start: TURN_SECONDS,
   verify: 300,
   stop: 600,
+  // These go through whole tables.
+  check: 3600,
+  backup: 4 * 3600,
+  expand: 3600,
+  contract: 3600,
+  revert: 3600,
+  halt: 300,
 };
 
 /**

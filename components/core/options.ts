@@ -2,6 +2,7 @@ import * as path from "node:path";
 import { type Cloud, ConfigError } from "../config";
 import { chooseAmong } from "../config/errors";
 import type { Host } from "../hosts/host";
+import { programPath } from "../release/environment";
 import type { IniSections } from "./render";
 import type { OsloOptions } from "./service";
 
@@ -27,7 +28,7 @@ export function osloValidator(
   cloud: Cloud,
 ): readonly string[] {
   return [
-    ...["oslo-config-validator", "--input-file", "{}"],
+    ...[programPath(cloud, "oslo-config-validator"), "--input-file", "{}"],
     ...[...COMMON_NAMESPACES, ...namespaces].flatMap((name) => ["--namespace", name]),
     ...[...unlisted, ...(named?.(cloud) ?? [])].flatMap((section) => ["--exclude-group", section]),
   ];

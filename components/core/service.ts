@@ -1,3 +1,4 @@
+import type { Upgrade } from "../release/upgrade";
 import type { ServiceName } from "../services";
 import type { Cloud, HostConfig, Role } from "../config";
 import type { Check, FileSpec, Stage, StepContent } from "./document";
@@ -55,6 +56,8 @@ interface Endpoint {
   readonly description: string;
   /** Appended to the VIP's address. */
   readonly path?: string;
+  /** The last release that has it. */
+  readonly until?: string;
 }
 
 /** What keeps strangers out of a port, with `security.tls`. */
@@ -246,6 +249,8 @@ export interface Service {
   readonly tempest?: Tempest | undefined;
   readonly unfinished?: Unfinished;
   readonly operations?: Operations | undefined;
+  /** Every service that runs OpenStack's code has one, even if it is empty. */
+  readonly upgrade?: Upgrade;
   readonly inCeph?: InCeph;
   /** Why its account in Keystone has the role admin. Default: it has only the role service. */
   readonly needsAdmin?: string | undefined;
@@ -254,7 +259,7 @@ export interface Service {
   /** Lines of Python for the dashboard's settings. */
   readonly dashboard?: readonly string[];
   /** Lines for the dashboard's Apache, outside of its virtual host. */
-  readonly dashboardApache?: readonly string[];
+  readonly dashboardApache?: (staticFolder: string) => readonly string[];
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

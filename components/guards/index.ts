@@ -15,7 +15,8 @@ import type { StepDocument } from "../core/document";
 import type { Outputs } from "../core/outputs";
 import { scriptPath } from "../core/paths";
 import { collect } from "../core/process";
-import type { State } from "../core/state";
+import { deployedCloud, type State } from "../core/state";
+import { some } from "../core/text";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
@@ -23,13 +24,14 @@ import { usesTls } from "../security/stages";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { firstServers } from "./first-server";
-import { healthWithin } from "./health";
+import { healthWithin, problems } from "./health";
 import { healthTable } from "./health-table";
 import { type HostLife, hostLife, type KnownHost, knownHosts, objections } from "./host-life";
 import { removeLeftovers } from "./leftovers";
 import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
 import { lostSeed, PHASE, REFUSED } from "./messages";
 import { precheck, table as findingsTable } from "./precheck";
+import { releaseChange, releaseRefusals } from "./release";
 import { restoreObjections } from "./restore";
 import { Rollout } from "./rollout";
 import { violations } from "./rules";
@@ -77,7 +79,10 @@ export class Guards {
       ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
       ...securityRefusals(cloud, this.state),
+      ...releaseRefusals(cloud, this.state),
     ]);
+    const change = releaseChange(cloud, this.state);
+    if (change) void pulumi.log.info(change.line);
     for (const line of [...life.lines, ...securityLines(cloud, this.state)])
       void pulumi.log.info(line);
   }
@@ -110,6 +115,7 @@ export class Guards {
       await replaceSshKeys(cloud, this.lasting(), this.secrets, outputs);
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
     await this.checkQuorum(outputs);
+    await this.checkUpgrade(outputs);
     await this.repair(outputs);
     if (this.runs("updates")) await this.update(outputs);
     // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
@@ -233,6 +239,19 @@ export class Guards {
       .catch((error: unknown) => {
         refuse([(error as Error).message]);
       });
+  }
+
+  private async checkUpgrade(outputs: Outputs): Promise<void> {
+    const { cloud, state } = this;
+    if (!releaseChange(cloud, state)?.needsHealth || !this.runs("health")) return;
+    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    status(`${PHASE}health before the upgrade`);
+    const deployed = { ...cloud, ...deployedCloud(state.resources) };
+    const wrong = problems(await healthWithin(deployed, this.healthySeconds, status));
+    if (wrong.length > 0)
+      refuse([
+        `release: expected a healthy cloud, got ${some(wrong, 3)}. Fix: repair it first. See ./cloud status`,
+      ]);
   }
 
   /** Before all steps, so that the state has an update only when all hosts have it. */

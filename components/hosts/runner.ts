@@ -1,7 +1,7 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Secrets } from "../secrets";
-import { asRoot, FREEZE, RUNNER, scriptFile, sortedJson } from "../core/document";
+import { asRoot, FREEZE, PATCHED, RUNNER, scriptFile, sortedJson } from "../core/document";
 import { retryDroppedConnection, withMachine } from "../core/step";
 import type { Host } from "./host";
 import type { Journal } from "../core/journal";
@@ -111,6 +111,7 @@ export function runnerScript(): string {
       (name) => here("644", `/usr/local/lib/openstack-ha/${name}`, name),
     ),
     here("644", FREEZE, "freeze.py"),
+    here("755", PATCHED, "patched.py"),
     here("755", RUNNER, "step.py"),
     "finish",
     "",

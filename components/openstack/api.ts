@@ -14,6 +14,8 @@ import {
   type StagePlan,
   tcp,
 } from "../core/service";
+import { commandFiles } from "../release/environment";
+import type { Upgrade } from "../release/upgrade";
 import { others } from "../secrets/versions";
 import { identityFile } from "../security/identities";
 import { listenAddress } from "../security/ports";
@@ -22,14 +24,13 @@ import {
   daemonCommand,
   daemonUnit,
   dropIn,
+  environmentLine,
   PERSISTENT,
+  policyPath,
   type Uwsgi,
   uwsgiDropIn,
   uwsgiIni,
 } from "./oslo";
-
-/** OpenStack's release. Another one changes the schemas of its databases; a security update of a package doesn't. */
-export const RELEASE = "2025.1";
 
 /** An API as HAProxy offers it. */
 interface Api extends Partial<Frontend> {
@@ -41,9 +42,10 @@ interface Api extends Partial<Frontend> {
    * How uWSGI runs it in Debian's unit, by default with `workers.apiProcesses` and `workers.apiThreads`. Leave it out for an API that
    * is one of the `daemons`.
    */
-  readonly uwsgi?: Partial<Omit<Uwsgi, "patch">> &
+  readonly uwsgi?: Partial<Omit<Uwsgi, "patch" | "preload">> &
     Pick<Uwsgi, "program" | "unit"> & {
       readonly minProcesses?: (cloud: Cloud) => number;
+      readonly preload?: readonly string[] | ((cloud: Cloud) => readonly string[]);
       readonly patch?: (cloud: Cloud) => string | undefined;
     };
 }
@@ -63,7 +65,7 @@ interface ApiServiceArgs {
   readonly panels?: Service["panels"];
   /** The first one is the service's main API. */
   readonly apis: readonly Api[];
-  /** Debian's units that run /usr/bin/UNIT with the service's configuration. */
+  /** Debian's units that run the program of their name with the service's configuration. */
   readonly daemons?: readonly string[];
   /** Daemons that Debian ships without a unit. */
   readonly daemonsWithoutUnit?: readonly string[];
@@ -75,7 +77,7 @@ interface ApiServiceArgs {
   readonly hasCertificate?: true;
   readonly needsAdmin?: string;
   /** Further lines for its units. */
-  readonly unitOptions?: readonly string[];
+  readonly unitOptions?: (cloud: Cloud, unit: string) => readonly string[];
   /** Variables for its units. */
   readonly environment?: (cloud: Cloud) => Readonly<Record<string, string>>;
   /** What a changed configuration restarts, and who notices. Leave it out if there are only APIs, which reload. */
@@ -96,6 +98,10 @@ interface ApiServiceArgs {
   readonly directories?: StepContent["directories"];
   /** Commands that create or upgrade its database's schema. */
   readonly schema?: readonly string[];
+  /** Default: NAME-status checks, and `schema` expands. */
+  readonly upgrade?: Upgrade;
+  /** Its commands for operators, besides NAME-status. Default NAME-manage. */
+  readonly commands?: readonly string[];
   /** Parameters of scripts of its own: NAME/bootstrap.sh instead of `schema`, NAME/verify.sh and NAME/start.sh. */
   readonly bootstrap?: (cloud: Cloud) => StepContent["params"];
   readonly check?: (cloud: Cloud) => StepContent["params"];
@@ -112,8 +118,8 @@ export function apiService(args: ApiServiceArgs): Service {
   );
   const ownUnits = [...programs.map(({ unit }) => unit), ...daemons];
   const units = [...ownUnits, ...daemonsWithoutUnit].map((unit) => `${unit}.service`).sort();
-  const command = (daemon: string): string =>
-    daemonCommand(name, daemon, [conf, ...Object.keys(moreConf)]);
+  const command = (cloud: Cloud, daemon: string): string =>
+    daemonCommand(cloud, name, daemon, [conf, ...Object.keys(moreConf)]);
 
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
@@ -126,7 +132,7 @@ export function apiService(args: ApiServiceArgs): Service {
     ...Object.entries(args.environment?.(cloud) ?? {}).map(
       (pair) => `Environment=${pair.join("=")}`,
     ),
-    ...(args.unitOptions ?? []),
+    ...(args.unitOptions?.(cloud, unit) ?? []),
   ];
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
@@ -141,15 +147,16 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, minProcesses, patch, ...app }) => [
+    ...mapped(programs, ({ ini, minProcesses, patch, preload = [], ...app }) => [
       ini,
       {
-        content: uwsgiIni({
+        content: uwsgiIni(cloud, {
           account: name,
           processes: Math.max(cloud.workers.apiProcesses, minProcesses?.(cloud) ?? 1),
           threads: cloud.workers.apiThreads,
           ...app,
           patch: patch?.(cloud),
+          preload: typeof preload === "function" ? preload(cloud) : preload,
         }),
       },
     ]),
@@ -162,16 +169,24 @@ export function apiService(args: ApiServiceArgs): Service {
           port,
           ini,
           ...environment(cloud, unit),
+          ...environmentLine(cloud),
         ),
       },
     ]),
     ...mapped(daemons, (daemon) => [
       dropInPath(daemon),
-      { content: dropIn(daemon, command(daemon), ...PERSISTENT, ...environment(cloud, daemon)) },
+      {
+        content: dropIn(
+          daemon,
+          command(cloud, daemon),
+          ...PERSISTENT,
+          ...environment(cloud, daemon),
+        ),
+      },
     ]),
     ...mapped(daemonsWithoutUnit, (daemon) => [
       unitPath(daemon),
-      { content: daemonUnit(daemon, name, command(daemon), ...environment(cloud, daemon)) },
+      { content: daemonUnit(daemon, name, command(cloud, daemon), ...environment(cloud, daemon)) },
     ]),
   });
   const { port: mainPort, check: mainCheck = HEALTHCHECK } = apis[0]!;
@@ -202,6 +217,11 @@ export function apiService(args: ApiServiceArgs): Service {
     }),
     tempest: args.tempest,
     operations: args.operations,
+    upgrade: {
+      check: `${name}-status ${[conf, ...Object.keys(moreConf)].map((file) => `--config-file ${file}`).join(" ")} upgrade check`,
+      expand: args.schema ?? [],
+      ...args.upgrade,
+    },
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
     disabled: args.disabled ?? [],
@@ -250,9 +270,13 @@ export function apiService(args: ApiServiceArgs): Service {
         content: ({ cloud, host }) => ({
           files: {
             ...files(cloud, host),
+            ...commandFiles(cloud, [`${name}-status`, ...(args.commands ?? [`${name}-manage`])]),
             ...(args.hasCertificate && identityFile(cloud, host, "controller", name)),
           },
           directories: { ...configFolder(name), ...args.directories },
+          // Of a cloud that has gone back to `security.tls: off`.
+          ...(args.paths?.includes(policyPath(name)) &&
+            !args.files?.(cloud)[policyPath(name)] && { absent: [policyPath(name)] }),
         }),
       },
       bootstrap: args.bootstrap
@@ -297,7 +321,7 @@ export function databaseStage(
     // When the first member of Galera has joined, HAProxy moves all sessions there, and cuts what is under way.
     afterAll: ["mariadb.start"],
     content: ({ cloud }) => ({
-      params: { ...params(cloud), release: RELEASE },
+      params: { ...params(cloud), release: cloud.release },
       secrets: [`${name}-db`, ...others(cloud, `${name}-db`), ...secrets],
       script,
     }),

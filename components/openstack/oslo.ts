@@ -6,6 +6,7 @@ import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE } from "../core/document";
 import type { Host } from "../hosts/host";
 import { type IniSections, lines, MANAGED, secret } from "../core/render";
+import { hasEnvironment, prefix, programPath } from "../release/environment";
 import { TRUST_CONTROLLERS } from "../security/identities";
 import { usesTls } from "../security/stages";
 import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
@@ -151,10 +152,15 @@ export function keyManagerSections(cloud: Cloud): IniSections {
     : {};
 }
 
-/** How a daemon of Debian's starts, with its log in the folder of its service. */
-export function daemonCommand(service: string, daemon: string, files: readonly string[]): string {
+/** How a daemon starts, with its log in the folder of its service. */
+export function daemonCommand(
+  cloud: Cloud,
+  service: string,
+  daemon: string,
+  files: readonly string[],
+): string {
   return [
-    `/usr/bin/${daemon}`,
+    programPath(cloud, daemon),
     ...files.map((file) => `--config-file ${file}`),
     `--log-file /var/log/${service}/${daemon}.log`,
   ].join(" ");
@@ -202,8 +208,10 @@ export interface Uwsgi {
   /** Also the name of its processes and of its log. */
   readonly unit: string;
   readonly account: string;
-  /** In /usr/bin. */
+  /** Debian's, in /usr/bin. */
   readonly program: string;
+  /** What later releases have instead. Default ACCOUNT.wsgi.api. */
+  readonly module?: string;
   /** Python modules that `program` imports. They are loaded once, and all workers share them. */
   readonly preload?: readonly string[];
   /**
@@ -220,7 +228,7 @@ export interface Uwsgi {
 }
 
 /** Debian's file with the numbers of the plan, and what it needs to come back by itself. */
-export function uwsgiIni(app: Uwsgi): string {
+export function uwsgiIni(cloud: Cloud, app: Uwsgi): string {
   return `${[
     MANAGED,
     "[uwsgi]",
@@ -261,9 +269,7 @@ export function uwsgiIni(app: Uwsgi): string {
       "thunder-lock = true",
       `touch-chain-reload = ${besideUnit(app.unit, "reload")}`,
       `uid = ${app.account}`,
-      app.loadPolicy
-        ? `eval = exec(open("/usr/bin/${app.program}").read()); ${app.loadPolicy}`
-        : `wsgi-file = /usr/bin/${app.program}`,
+      ...application(cloud, app),
       ...(app.preload ?? []).map((module) => `shared-pyimport = ${module}`),
       ...(app.options ?? []),
     ].sort(),
@@ -273,9 +279,32 @@ export function uwsgiIni(app: Uwsgi): string {
   ].join("\n")}\n`;
 }
 
+function application(
+  cloud: Cloud,
+  { account, loadPolicy, module = `${account}.wsgi.api`, program }: Uwsgi,
+): string[] {
+  if (hasEnvironment(cloud))
+    return [
+      `virtualenv = ${prefix(cloud)}`,
+      loadPolicy
+        ? `eval = from ${module} import application; ${loadPolicy}`
+        : `module = ${module}:application`,
+    ];
+  return [
+    loadPolicy
+      ? `eval = exec(open("/usr/bin/${program}").read()); ${loadPolicy}`
+      : `wsgi-file = /usr/bin/${program}`,
+  ];
+}
+
+/** For the unit of an API. With a new environment it then restarts, since its master has loaded the old code. */
+export function environmentLine(cloud: Cloud): string[] {
+  return hasEnvironment(cloud) ? [`Environment=VIRTUAL_ENV=${prefix(cloud)}/`] : [];
+}
+
 /**
  * What every daemon has. The queue manager knows it by its name. Debian's oslo.messaging looks for the answer to a call only twice a second,
- * which newer versions don't, and to start a server (VM) takes 20 calls. An update of the package would undo the change if it were made once.
+ * and to start a server (VM) takes 20 calls. An update of the package would undo the change if it were made once.
  */
 function messaging(name: string): string[] {
   const driver = "/usr/lib/python3/dist-packages/oslo_messaging/_drivers/amqpdriver.py";

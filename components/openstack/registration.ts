@@ -56,6 +56,7 @@ export class Registration extends pulumi.ComponentResource {
           : []),
         ...frontends
           .flatMap(withSecond)
+          .filter(({ endpoint }) => cloud.release <= (endpoint?.until ?? cloud.release))
           .flatMap((frontend) => this.endpoints(cloud, frontend, options)),
       ]);
     }

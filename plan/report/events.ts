@@ -7,6 +7,7 @@ import { documentOf, nameOf, type Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
 import { ACCOUNT } from "../../components/openstack/registration";
 import { packageUpdates, restores } from "./operations";
+import { halts, isOfRelease, moveOf, releaseEffects } from "./release";
 import { securitySteps } from "./security";
 
 /** What of a plan users or operators may notice, in the order in which it happens. Pure. */
@@ -41,12 +42,15 @@ export type Effect = Pick<Event, "what" | "how" | "notice"> &
 export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
   const files = changedFiles(changes);
   const alone = servicesOnOneHost(plan);
+  const move = moveOf(changes);
   const found = changes.flatMap((change) =>
     [
       ...removals(change, changes),
-      ...restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>()).map(
-        (effect) =>
-          alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect,
+      ...(
+        halts(change, move) ??
+        restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>())
+      ).map((effect) =>
+        alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect,
       ),
       ...clusterEvents(change),
       ...otherUpdates(change),
@@ -54,6 +58,7 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
       ...packageUpdates(change, changes),
       ...restores(change, changes),
       ...securitySteps(change),
+      ...releaseEffects(change, move),
     ].map((effect) => ({ effect, change })),
   );
   const depths = depthsOf(plan, new Set(found.map(({ change }) => change.urn)));
@@ -62,9 +67,11 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
     const { everywhere, first, ...rest } = effect;
     const key = JSON.stringify(rest);
     const { hosts = [], order = Infinity } = events.get(key) ?? {};
+    const place = move
+      ? 1 + move.order.findIndex(({ name }) => name === change.after?.step.service)
+      : (depths.get(change.urn) ?? 0);
     // Pulumi deletes at the end.
-    const depth =
-      change.op === "delete" ? Number.MAX_SAFE_INTEGER : first ? -1 : (depths.get(change.urn) ?? 0);
+    const depth = change.op === "delete" ? Number.MAX_SAFE_INTEGER : first ? -1 : place;
     const host = everywhere || change.host === undefined ? [] : [change.host];
     events.set(key, {
       ...{ turns: false, apiCallsMayFail: false, serversPause: false, ...rest },
@@ -85,6 +92,7 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   if (op === "create" || op === "update")
     return isDrain(change) ? [change.component === "ceph" ? EMPTIED : DRAINED] : [];
   const gone = op === "delete";
+  if (gone && isOfRelease(change)) return [];
   if (!gone && !op.includes("replace")) {
     const notice = "unknown to this report: see `./cloud preview --diff`";
     return [{ what: name, how: `has the operation ${op}`, notice, loses: "itself" }];

@@ -8,7 +8,7 @@ create_schema() {
   mapfile -t commands < <(param schema)
   for command in "${commands[@]}"; do
     # shellcheck disable=SC2086 # words
-    retry_transient_sql as "$account" $command ||
+    manage_schema retry_transient_sql as "$account" $command ||
       fail "expected \`$command\` to create the schema of $STEP_SERVICE, got an error. Fix: see the log, then run \`./cloud up\` again"
   done
 }

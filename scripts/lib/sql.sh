@@ -119,3 +119,19 @@ prepare_first_schema() {
       ;;
   esac
 }
+
+# upgrade_records CONDITION: how many stages of an upgrade are recorded (components/operations/release/once.sh).
+upgrade_records() {
+  sql_latest "SELECT COUNT(*) FROM openstack_ha.upgrades WHERE $1" 2>"$STEP_DIR/sql-error" && return
+  grep -qE '^ERROR (1049|1146) ' "$STEP_DIR/sql-error" ||
+    fail "cannot read the record of upgrades from MariaDB on $STEP_HOST: $(tail -n 1 "$STEP_DIR/sql-error")"
+  echo 0
+}
+
+# manage_schema COMMAND...: not after an upgrade has begun, whose steps then look after the schema. The new release's command would end
+# the way back, and the old one's fails on the new schema.
+manage_schema() {
+  local found
+  found=$(upgrade_records "service = '$STEP_SERVICE'") || exit
+  ((found > 0)) || "$@"
+}

@@ -4,10 +4,11 @@ import * as path from "node:path";
 import test from "ava";
 import { renewedUntil } from "../../cli/operations/renewal";
 import { collect } from "../../components/core/process";
-import { hostOf, liveMigrate, writeNote } from "../sites/support/site";
+import { hostOf, liveMigrate } from "../sites/support/site";
+import { bootKeptServer, keptServer, tenant, underLoad } from "../support/kept";
 import { printed } from "../support/lab";
 import { checkOut } from "../support/release";
-import { keptServer, site, tenant, underLoad } from "./support/cloud";
+import { site } from "./support/cloud";
 
 test.after.always(() => site.dispose());
 
@@ -29,10 +30,7 @@ test.serial(
     t.is(status, 0);
     t.is(await site.up(), 0);
     t.is(site.lab.cloud.security.tls, "off");
-    const guests = await tenant();
-    const old = await guests.boot("old", "cmp1");
-    await guests.reached(old);
-    await guests.ssh(old.floating, writeNote(await guests.attach(old, await guests.volume("old"))));
+    await bootKeptServer(site);
   },
 );
 
@@ -43,7 +41,7 @@ test.serial("move: a jump is refused", async (t) => {
 
 for (const stage of ["offered", "used", "required"])
   test.serial(`move: TLS is ${stage}`, (t) =>
-    underLoad(t, async () => {
+    underLoad(t, site, async () => {
       t.is(await site.up({ "security.tls": stage }), 0);
     }),
   );
@@ -51,8 +49,8 @@ for (const stage of ["offered", "used", "required"])
 test.serial(
   "move: status names the old server's console, until the server has migrated",
   async (t) => {
-    const [guests, api] = [await tenant(), await site.admin()];
-    const old = await keptServer(guests);
+    const [guests, api] = [await tenant(site), await site.admin()];
+    const old = await keptServer(site, guests);
     const notice = new RegExp(`the console of server ${old.id} has no TLS`);
     t.regex(await printed("status"), notice);
     await liveMigrate(api, guests, old, (await hostOf(api, old)) === "cmp1" ? "cmp2" : "cmp1");
@@ -69,7 +67,7 @@ test.serial(
         "pgrep 'mariadbd|uwsgi|ovsdb-server'; systemctl show -P MainPID rabbitmq-server",
       );
     const before = await processes();
-    await underLoad(t, async () => {
+    await underLoad(t, site, async () => {
       t.is(await site.cloud("certificate", "renew", "--force"), 0);
       t.is(await site.up(), 0);
     });

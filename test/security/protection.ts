@@ -4,9 +4,10 @@ import { OpenStack, tokenRequest } from "../../components/access/openstack";
 import { grouped } from "../../components/core/text";
 import { plainSecret } from "../../components/secrets";
 import { named } from "../sites/support/site";
+import { keptServer, tenant } from "../support/kept";
 import { sleep } from "../support/lab";
 import { Member } from "../tenants/support/member";
-import { keptServer, site, tenant } from "./support/cloud";
+import { site } from "./support/cloud";
 import { socketsOf } from "./support/sockets";
 
 test.serial(
@@ -44,7 +45,7 @@ test.serial("protection: the account of a compute host administers nothing", asy
     project: "service",
     user: "nova-compute",
   });
-  const { id } = await keptServer(await tenant());
+  const { id } = await keptServer(site, await tenant(site));
   const lists = [
     ["identity", "/users"],
     ["compute", "/servers?all_tenants=1"],

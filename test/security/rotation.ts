@@ -5,8 +5,9 @@ import test from "ava";
 import { stackSecrets } from "../../cli/project/state";
 import { eventually, type Json, OpenStack, type Thing } from "../../components/access/openstack";
 import { plainSecrets } from "../../components/secrets";
+import { underLoad } from "../support/kept";
 import { sleep } from "../support/lab";
-import { site, underLoad } from "./support/cloud";
+import { site } from "./support/cloud";
 
 /** Stores a text under each key that encrypts data, and returns what reads them all. */
 async function encryptedData(admin: OpenStack) {
@@ -55,7 +56,7 @@ test.serial(
     const read = await encryptedData(admin);
     const data = await read(admin);
 
-    await underLoad(t, async () => {
+    await underLoad(t, site, async () => {
       const child = spawn("./cloud", ["secret", "rotate", "--all", "--yes"], {
         detached: true,
         stdio: ["ignore", 2, 2],

@@ -73,6 +73,9 @@ test("the cloud of five sets every option there is, and none to its default", (t
   t.deepEqual(
     same.filter((option) => !/^(?:inventory|libvirt)\./.test(option) && !OF_LAYOUTS.test(option)),
     [
+      // release.test.ts has these.
+      "release",
+      "finalRelease",
       "backend",
       "highAvailability",
       "tls.acme.directory",
@@ -82,6 +85,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "instanceHa.enabled",
       // These exclude what it sets.
       "logs.tls",
+      "updates.lock",
       "backup.accessKey",
       "backup.authority",
       "backup.restore.id",
@@ -228,9 +232,12 @@ test("a unit is started again for each file that its configure step writes", (t)
             (file) =>
               !/^\/etc\/(ssl|pki)\/|\/between-nodes|-tls\.yml$|-connections\.conf$/.test(file),
           )
-          // Each run of a job reads its files, as each visit does those of the overview.
+          // Each run of a job or command reads its files, as each visit does those of the overview.
           .filter(
-            (file) => !/\/jobs\/|\/openstack-job-|\/token.keys|\/overview\/|\/amtool/.test(file),
+            (file) =>
+              !/\/local\/bin\/|\/jobs\/|\/openstack-job-|\/token.keys|\/overview\/|\/amtool/.test(
+                file,
+              ),
           )
           // The watch over the links has its own list. nova-compute reads the disks for each resize, and the step itself loads the flows.
           .filter(

@@ -399,6 +399,7 @@ test.serial(
         tls: five.options.tls,
         logs: five.options.logs,
         security: five.options.security,
+        release: "2026.1",
         monitoring: five.options.monitoring,
         time: five.options.time,
         ldap: { urls: ["ldaps://example.org"], users: "dc=org", authority },

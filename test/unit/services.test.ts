@@ -19,6 +19,7 @@ import { clouds } from "./support/clouds";
 
 const parsed: readonly Cloud[] = [
   ...clouds.map(({ stack, options }) => parsedCloud(options, stack)),
+  parsedCloud({ ...clouds[0]!.options, release: "2026.1" }, "newest"),
   ...["existing-ceph", "two-ports", "two-servers"].map((name) =>
     parsedCloud(readStackFile(`examples/${name}.yaml`), "site"),
   ),

@@ -62,6 +62,7 @@ const service = apiService({
     secretstore: { enabled_secretstore_plugins: "store_crypto" },
     simple_crypto_plugin: { kek: [KEK, ...others(cloud, KEK)].map(secret) },
   }),
+  commands: ["barbican-db-manage", "barbican-manage"],
   schema: ["barbican-db-manage upgrade"],
 });
 

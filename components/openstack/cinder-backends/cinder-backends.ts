@@ -3,6 +3,7 @@ import { backendSecret } from "../../config/given-secrets";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
 import { inClear, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { programPath } from "../../release/environment";
 import { boundedFolder, trusting } from "../../security/sandbox";
 import { CONVERSION } from "../cinder/cinder";
 import { daemonUnit } from "../oslo";
@@ -46,6 +47,7 @@ export const cinderBackends: Service = {
   whenItDies: "Pacemaker starts it on another controller. Attached volumes keep working",
   health: "each backend has reported lately, and its units run",
   memoryMiB: 150,
+  upgrade: {},
   packages: [],
   extraPackages: ({ cloud }) => cloud?.volumeBackends.flatMap(({ packages }) => packages) ?? [],
   ownUnits: [TARGET],
@@ -85,7 +87,7 @@ export const cinderBackends: Service = {
 };
 
 function files({ cloud, host }: Target): ServiceFiles {
-  const command = `/usr/bin/cinder-volume --config-file ${CINDER_CONF} --config-file ${CONF} --log-file /var/log/cinder/${UNIT}.log`;
+  const command = `${programPath(cloud, "cinder-volume")} --config-file ${CINDER_CONF} --config-file ${CONF} --log-file /var/log/cinder/${UNIT}.log`;
   return {
     [`/etc/systemd/system/${TARGET}`]: {
       content: lines(

@@ -1,3 +1,4 @@
+import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath } from "../../core/render";
 import type { Service } from "../../core/service";
@@ -12,7 +13,7 @@ const CINDER_CONF = "/etc/cinder/cinder.conf";
 /** A change of cinder.conf would restart Cinder's other daemons. */
 const CONF = "/etc/cinder/backup.conf";
 const FILES = [CINDER_CONF, CONF, dropInPath(NAME), keyringPath(NAME)];
-const COMMAND = daemonCommand("cinder", NAME, [CINDER_CONF, CONF]);
+const command = (cloud: Cloud): string => daemonCommand(cloud, "cinder", NAME, [CINDER_CONF, CONF]);
 
 const check: Check = () => ({
   params: { units: [`${NAME}.service`] },
@@ -32,6 +33,7 @@ export const cinderBackup: Service = {
     "the other controllers take over. A backup or restore that it was working on fails when it returns",
   health: "it has reported lately",
   memoryMiB: 150,
+  upgrade: {},
   packages: [NAME],
   units: [`${NAME}.service`],
   ports: [],
@@ -76,7 +78,9 @@ export const cinderBackup: Service = {
             group: "cinder",
             options: { namespaces: ["cinder"] },
           },
-          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT, ...trusting(cloud)) },
+          [dropInPath(NAME)]: {
+            content: dropIn(NAME, command(cloud), ...PERSISTENT, ...trusting(cloud)),
+          },
         },
       }),
     },

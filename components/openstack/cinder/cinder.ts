@@ -1,5 +1,6 @@
 import { lines, uuidFor, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
+import { hasEnvironment, packagedFile } from "../../release/environment";
 import { boundedFolder, boundedPaths } from "../../security/sandbox";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
@@ -74,6 +75,7 @@ const api = apiService({
   idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
   directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
   check: (cloud) => ({ backends: cephBackends(cloud) }),
+  upgrade: { migrate: ["cinder-manage db online_data_migrations"] },
   schema: ["cinder-manage db sync"],
   options: { namespaces: ["cinder"], unlisted: ["nova", "service_user"], named: cephBackends },
   conf: (cloud, host) => ({
@@ -88,6 +90,9 @@ const api = apiService({
       glance_catalog_info: "image:glance:internalURL",
       host: host.name,
       my_ip: host.addresses.management,
+      ...(hasEnvironment(cloud) && {
+        rootwrap_config: packagedFile(cloud, "cinder/rootwrap.conf"),
+      }),
       transport_url: transportUrl(cloud, "cinder"),
       ...callTimeout(cloud),
     },

@@ -1,4 +1,6 @@
+import type { Cloud } from "../../config";
 import { inClear, type Service, tcp, udp } from "../../core/service";
+import { hasEnvironment } from "../../release/environment";
 import { apiService } from "../api";
 import {
   authtokenSection,
@@ -15,6 +17,10 @@ import { lines } from "../../core/render";
 const POOL = "/etc/designate/pools.yaml";
 const LOCKS = "/etc/designate/central.env";
 const WITH_LOCKS = "/etc/systemd/system/designate-central.service.d/locks.conf";
+
+/** Without a number, the daemons of 2026.1 end at their start. */
+const workers = (cloud: Cloud): Record<string, number> =>
+  hasEnvironment(cloud) ? { workers: 1 } : {};
 
 const api = apiService({
   name: "designate",
@@ -78,8 +84,13 @@ const api = apiService({
     oslo_messaging_notifications: { driver: "noop" },
     oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
-    "service:mdns": { listen: `${host.addresses.management}:${MDNS_PORT}` },
+    ...(hasEnvironment(cloud) && {
+      "service:central": workers(cloud),
+      "service:producer": workers(cloud),
+    }),
+    "service:mdns": { ...workers(cloud), listen: `${host.addresses.management}:${MDNS_PORT}` },
     "service:worker": {
+      ...workers(cloud),
       // A change stays PENDING until the last attempt at a dead controller: a minute, instead of four.
       poll_max_retries: 3,
       poll_retry_interval: 10,

@@ -1,5 +1,6 @@
 import type { Service, ServiceFiles, StagePlan } from "../../core/service";
 import { peerUrl, vipUrl } from "../../core/url";
+import { hasEnvironment } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
@@ -66,8 +67,10 @@ const api = apiService({
     ...keyringFile(cloud, "glance", "glance"),
     ...folderFiles(cloud),
     ...importFiles(cloud, PORT),
-    // A user could name the data of another project's image.
-    ...policyFile("glance", { add_image_location: "role:service" }),
+    // A user could name the data of another project's image. From 2026.1 on, Nova sends its token with the user's.
+    ...policyFile("glance", {
+      add_image_location: `role:service${hasEnvironment(cloud) ? " or service_roles:service" : ""}`,
+    }),
   }),
   // Its user can have any name. No other key there can be rotated.
   paths: ["/etc/ceph/ceph.client.*", ...IMPORT_PATHS, policyPath("glance")],

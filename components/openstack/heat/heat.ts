@@ -1,6 +1,7 @@
 import { scriptFile } from "../../core/document";
 import { secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
+import { hasEnvironment, packagedFile } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { trustText } from "../../security/identities";
 import { offersTls } from "../../security/stages";
@@ -88,6 +89,9 @@ const service = apiService({
     oslo_messaging_notifications: { driver: "noop" },
     oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
+    ...(hasEnvironment(cloud) && {
+      paste_deploy: { api_paste_config: packagedFile(cloud, "heat/api-paste.ini") },
+    }),
     // A trust is its scope. With a project too, each update of a stack fails.
     trustee: Object.fromEntries(
       // Never the stand-in: a trust names its user.

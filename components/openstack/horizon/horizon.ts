@@ -4,6 +4,7 @@ import { localUrl } from "../../core/url";
 import type { Host } from "../../hosts/host";
 import { dropInPath, lines, secret } from "../../core/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
+import { hasEnvironment, prefix } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { PYTHON_TRUST, TRUST_CONTROLLERS } from "../../security/identities";
 import { listenAddress } from "../../security/ports";
@@ -11,6 +12,7 @@ import { sandbox } from "../../security/sandbox";
 import { offersTls, usesTls } from "../../security/stages";
 import { schemaStage } from "../api";
 import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
+import { codeFolder, codeSettings, manageFile, staticFiles, staticFolder } from "./code";
 import { tempest } from "./tempest";
 
 const PORT = 80;
@@ -43,11 +45,12 @@ export const horizon: Service = {
     purge: [
       {
         account: "www-data",
-        command: "python3 /usr/share/openstack-dashboard/manage.py clearsessions",
+        command: "horizon-manage clearsessions",
       },
     ],
   },
   tempest,
+  upgrade: {},
   packages: [
     "libapache2-mod-wsgi-py3",
     "openstack-dashboard",
@@ -91,15 +94,18 @@ export const horizon: Service = {
   check,
   stages: {
     configure: {
-      content: ({ cloud, host, services }) => ({
-        files: horizonFiles(cloud, host, services),
+      content: (target) => ({
+        ...staticFiles(target),
+        files: {
+          ...horizonFiles(target.cloud, target.host, target.services),
+          ...manageFile(target.cloud),
+        },
+        ...(!offersTls(target.cloud) && { absent: [dropInPath("apache2")] }),
         // Debian's own sites listen everywhere, or on another path.
         directories: { "/etc/apache2/sites-enabled": { purge: true } },
       }),
     },
-    bootstrap: schemaStage("horizon", "www-data", [
-      "python3 /usr/share/openstack-dashboard/manage.py migrate --noinput",
-    ]),
+    bootstrap: schemaStage("horizon", "www-data", ["horizon-manage migrate --noinput"]),
     start: {
       content: ({ cloud, host, services }) => ({
         ...withParams(check(cloud, host), {
@@ -157,6 +163,7 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
       .join(", ")}]`,
     `OPENSTACK_KEYSTONE_URL = "${keystoneUrl(cloud, "internal")}"`,
     'OPENSTACK_ENDPOINT_TYPE = "internalURL"',
+    ...codeSettings(cloud),
     ...companyLogin(cloud),
     ...services.flatMap(({ dashboard = [] }) => dashboard),
     // Sessions outlive the controller that began them.
@@ -235,19 +242,19 @@ function site(cloud: Cloud, services: readonly Service[]): string {
     `<VirtualHost *:${PORT}>`,
     "    ServerName horizon",
     "    DocumentRoot /var/www/html",
-    `    WSGIDaemonProcess horizon user=www-data group=www-data processes=${processes} threads=${threads} display-name=%{GROUP}`,
+    `    WSGIDaemonProcess horizon user=www-data group=www-data processes=${processes} threads=${threads} display-name=%{GROUP}${hasEnvironment(cloud) ? ` python-home=${prefix(cloud)}` : ""}`,
     "    WSGIProcessGroup horizon",
     // Modules in C that are not made for sub-interpreters.
     "    WSGIApplicationGroup %{GLOBAL}",
-    "    WSGIScriptAlias /horizon /usr/share/openstack-dashboard/wsgi.py",
-    "    Alias /horizon/static /var/lib/openstack-dashboard/static",
+    `    WSGIScriptAlias /horizon ${codeFolder(cloud)}/wsgi.py`,
+    `    Alias /horizon/static ${staticFolder(cloud)}`,
     // Debian's stylesheets name their fonts by this path.
-    "    Alias /static /var/lib/openstack-dashboard/static",
+    `    Alias /static ${staticFolder(cloud)}`,
     "    RedirectMatch ^/$ /horizon/",
-    "    <Directory /usr/share/openstack-dashboard>",
+    `    <Directory ${codeFolder(cloud)}>`,
     "        Require all granted",
     "    </Directory>",
-    "    <Directory /var/lib/openstack-dashboard/static>",
+    `    <Directory ${staticFolder(cloud)}>`,
     "        Require all granted",
     "    </Directory>",
     // It stores what strangers send in the database.
@@ -261,6 +268,6 @@ function site(cloud: Cloud, services: readonly Service[]): string {
     "    ErrorLog /var/log/apache2/error.log",
     "    CustomLog /var/log/apache2/access.log combined",
     "</VirtualHost>",
-    ...services.flatMap(({ dashboardApache = [] }) => dashboardApache),
+    ...services.flatMap(({ dashboardApache }) => dashboardApache?.(staticFolder(cloud)) ?? []),
   );
 }

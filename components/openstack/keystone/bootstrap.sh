@@ -3,7 +3,8 @@
 # registers the other services. The first controller creates them for the whole cluster.
 
 bootstrap_keystone() {
-  retry_transient_sql keystone-manage db_sync || fail "expected Keystone's schema, got an error from keystone-manage db_sync. Fix: see the log"
+  manage_schema retry_transient_sql keystone-manage db_sync ||
+    fail "expected Keystone's schema, got an error from keystone-manage db_sync. Fix: see the log"
   # By its environment: an argument would show in the process list.
   OS_BOOTSTRAP_PASSWORD=$(secret keystone-admin) retry_transient_sql keystone-manage bootstrap \
     --bootstrap-username admin \

@@ -3,6 +3,7 @@ import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections } from "../../core/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
+import { commandFiles } from "../../release/environment";
 import { versionOf } from "../../secrets/versions";
 import { listenAddress } from "../../security/ports";
 import { sandbox } from "../../security/sandbox";
@@ -11,6 +12,7 @@ import { configFolder, databaseStage } from "../api";
 import {
   cacheSection,
   databaseSection,
+  environmentLine,
   KEYSTONE_PORT as PORT,
   keystoneUrl,
   uwsgiDropIn,
@@ -42,6 +44,11 @@ export const keystone: Service = {
   operations: {
     backup: { tables: ["keystone.project", "keystone.user"] },
     purge: [{ account: "keystone", command: "keystone-manage trust_flush" }],
+  },
+  upgrade: {
+    check: "keystone-status upgrade check",
+    expand: ["keystone-manage db_sync --expand"],
+    contract: ["keystone-manage db_sync --contract"],
   },
   reserve: ({ keystone }) => ({ memoryMiB: 125 * keystone.processes, cpus: 0.25 }),
   packages: [
@@ -87,7 +94,11 @@ export const keystone: Service = {
   stages: {
     configure: {
       content: (target) => ({
-        files: { ...keystoneFiles(target.cloud, target.host), ...keyFiles(target) },
+        files: {
+          ...keystoneFiles(target.cloud, target.host),
+          ...keyFiles(target),
+          ...commandFiles(target.cloud, ["keystone-manage", "keystone-status"]),
+        },
         directories: { ...configFolder("keystone"), ...KEY_FOLDERS },
         params: keyParams("stage"),
         script: "keystone/token-keys.sh",
@@ -148,7 +159,7 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses" | "name">): Se
       group: "keystone",
     },
     [`${CONF}/keystone-uwsgi.ini`]: {
-      content: uwsgiIni({
+      content: uwsgiIni(cloud, {
         unit: "keystone",
         account: "keystone",
         program: "keystone-wsgi-public",
@@ -166,6 +177,7 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses" | "name">): Se
         PORT,
         `${CONF}/keystone-uwsgi.ini`,
         ...sandbox(cloud, "keystone"),
+        ...environmentLine(cloud),
       ),
     },
   };

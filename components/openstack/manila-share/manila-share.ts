@@ -1,3 +1,4 @@
+import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, type IniSections } from "../../core/render";
 import type { Service } from "../../core/service";
@@ -12,7 +13,7 @@ const NAME = "manila-share";
 const MANILA_CONF = "/etc/manila/manila.conf";
 const CONF = "/etc/manila/share.conf";
 const FILES = [MANILA_CONF, CONF, dropInPath(NAME), keyringPath("manila")];
-const COMMAND = daemonCommand("manila", NAME, [MANILA_CONF, CONF]);
+const command = (cloud: Cloud): string => daemonCommand(cloud, "manila", NAME, [MANILA_CONF, CONF]);
 /** Shares belong to this name, on whichever controller the service runs. */
 const HOST = "controllers";
 
@@ -48,6 +49,7 @@ export const manilaShare: Service = {
   health: "it has reported lately",
   memoryMiB: 200,
   operations: { update: WITH_CLUSTER },
+  upgrade: {},
   packages: [NAME],
   disabled: [`${NAME}.service`],
   ports: [],
@@ -70,7 +72,9 @@ export const manilaShare: Service = {
         files: {
           ...keyOf("manila", "manila"),
           [CONF]: { content: SECTIONS, mode: "0640", group: "manila" },
-          [dropInPath(NAME)]: { content: dropIn(NAME, COMMAND, ...PERSISTENT, ...trusting(cloud)) },
+          [dropInPath(NAME)]: {
+            content: dropIn(NAME, command(cloud), ...PERSISTENT, ...trusting(cloud)),
+          },
         },
       }),
     },

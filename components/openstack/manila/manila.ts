@@ -1,5 +1,6 @@
 import type { Service } from "../../core/service";
 import { localUrl } from "../../core/url";
+import { hasEnvironment, packagedFile } from "../../release/environment";
 import { FILE_POOLS } from "../../shared/ceph-mds/ceph-mds";
 import { apiService } from "../api";
 import {
@@ -41,6 +42,7 @@ const api = apiService({
         type: "share",
         description: "OpenStack Shared File Systems, version 1",
         path: "/v1/$(project_id)s",
+        until: "2025.1",
       },
       uwsgi: {
         unit: "manila-api",
@@ -60,6 +62,9 @@ const api = apiService({
   options: { namespaces: ["manila"] },
   conf: (cloud, host) => ({
     DEFAULT: {
+      ...(hasEnvironment(cloud) && {
+        api_paste_config: packagedFile(cloud, "manila/api-paste.ini"),
+      }),
       default_share_type: BACKEND,
       enabled_share_protocols: "CEPHFS",
       host: host.name,

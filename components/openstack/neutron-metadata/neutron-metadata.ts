@@ -1,7 +1,8 @@
 import type { Cloud } from "../../config";
-import { type Check, scriptFile, withParams } from "../../core/document";
+import { type Check, withParams } from "../../core/document";
 import { dropInPath, secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
+import { checksPatches, packagedFile, pythonProgram } from "../../release/environment";
 import { identityFile, TRUST_CONTROLLERS } from "../../security/identities";
 import { usesTls } from "../../security/stages";
 import { configFolder } from "../api";
@@ -30,6 +31,7 @@ export const neutronMetadata: Service = {
   whenItDies: "servers (VMs) that boot on its host get no metadata until systemd has restarted it",
   health: "it runs, and is connected to OVN's database",
   memoryMiB: 150,
+  upgrade: {},
   packages: ["haproxy", "neutron-ovn-metadata-agent"],
   units: [`${UNIT}.service`],
   // It starts HAProxy itself, one for each network.
@@ -80,7 +82,9 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
           }),
           state_path: "/var/lib/neutron",
         },
-        agent: { root_helper: "sudo neutron-rootwrap /etc/neutron/rootwrap.conf" },
+        agent: {
+          root_helper: `sudo neutron-rootwrap ${packagedFile(cloud, "neutron/rootwrap.conf")}`,
+        },
         oslo_concurrency: { lock_path: "/var/lib/neutron/tmp" },
         ovn: {
           ...chassisOptions(cloud, "neutron"),
@@ -95,12 +99,13 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
         unlisted: ["DEFAULT", "agent"],
       },
     },
-    [PROGRAM]: { content: scriptFile("neutron-metadata/agent.py"), mode: "0755" },
+    [PROGRAM]: pythonProgram(cloud, "neutron-metadata/agent.py"),
     [dropInPath(UNIT)]: {
       content: dropIn(
         UNIT,
         `${PROGRAM} --config-file ${CONF} --log-file /var/log/neutron/${UNIT}.log`,
         ...PERSISTENT,
+        checksPatches(cloud, "metadata-agent"),
       ),
     },
   };

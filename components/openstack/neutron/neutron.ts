@@ -2,6 +2,7 @@ import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
+import { hasEnvironment } from "../../release/environment";
 import { usesTls } from "../../security/stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
@@ -21,6 +22,7 @@ import { tempest } from "./tempest";
 export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
+const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
 
 export const neutron: Service = apiService({
   name: "neutron",
@@ -46,7 +48,10 @@ export const neutron: Service = apiService({
       uwsgi: {
         unit: "neutron-api",
         program: "neutron-api",
-        preload: ["neutron.cmd.server", "neutron.plugins.ml2.plugin"],
+        preload: (cloud) => [
+          hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
+          "neutron.plugins.ml2.plugin",
+        ],
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,
@@ -66,7 +71,13 @@ export const neutron: Service = apiService({
     apiCallsMayFail: false,
   },
   directories: { "/var/lib/neutron/tmp": { owner: "neutron", group: "neutron", mode: "0750" } },
-  schema: [`neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade heads`],
+  schema: [`${MIGRATE} heads`],
+  commands: ["neutron-db-manage", "neutron-ovn-db-sync-util"],
+  upgrade: {
+    expand: [`${MIGRATE} --expand`],
+    contract: [`${MIGRATE} --contract`],
+    revert: { "2026.1": "neutron/revert-2026.1.sh" },
+  },
   moreConf: { [ML2]: ml2Conf },
   options: {
     namespaces: ["neutron", "neutron.ml2", "neutron.ml2.ovn"],

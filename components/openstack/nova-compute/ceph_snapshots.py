@@ -8,7 +8,7 @@ import time
 from typing import Any
 
 from keystoneauth1 import loading
-from nova import conf, exception, utils
+from nova import conf, exception, utils, version
 from nova.image import glance
 
 SECONDS = 600
@@ -28,4 +28,6 @@ def add_location(service: Any, context: object, image_id: str, location: str) ->
 
 
 def install() -> None:
-    glance.GlanceImageServiceV2._add_location = add_location
+    # Nova 33, of 2026.1, uses the newer call itself.
+    if int(version.version_string().split(".")[0]) < 33:
+        glance.GlanceImageServiceV2._add_location = add_location

@@ -10,6 +10,7 @@ import {
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
 import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
+import { checksPatches, pythonProgram } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
 import { usesTls } from "../../security/stages";
@@ -115,6 +116,10 @@ export const novaCompute: Service = {
   operations: {
     notices: { script: "nova-compute/notices.sh" },
     update: { units: ["libvirtd.service", "nova-compute.service"], movesServers: true },
+  },
+  upgrade: {
+    // The old controllers can't read what a new compute host sends, and an old compute host doesn't start among new ones.
+    halts: { units: ["nova-compute.service"], onlyBack: true, notice: INTERRUPTED },
   },
   packages: ["nova-compute", "nova-compute-kvm"],
   extraPackages: ({ cloud }) => (cloud?.services.includes("barbican") ? ["swtpm-tools"] : []),
@@ -255,7 +260,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
     [GUESTS]: { content: GUESTS_AT_SHUTDOWN },
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
-    [PROGRAM]: { content: scriptFile("nova-compute/nova-compute.py"), mode: "0755" },
+    [PROGRAM]: pythonProgram(cloud, "nova-compute/nova-compute.py"),
     [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
     [dropInPath("nova-compute")]: {
       content: dropIn(
@@ -263,6 +268,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
         `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
         ...trusting(cloud),
+        checksPatches(cloud, "nova-compute", "ceph_snapshots", "fail_builds"),
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
         ...(cloud.ceph.enabled
           ? [

@@ -18,9 +18,9 @@ manage() {
 
 bootstrap_nova() {
   local uuid cell=(--name cell1 --database_connection "$DATABASE" --transport-url "$(transport)")
-  manage api_db sync
+  manage_schema manage api_db sync
   manage cell_v2 map_cell0 --database_connection "${DATABASE/\{path\}/nova_cell0}"
-  manage db sync
+  manage_schema manage db sync
   uuid=$(sql_latest "SELECT uuid FROM nova_api.cell_mappings WHERE name = 'cell1'")
   if [[ -z $uuid ]]; then
     manage cell_v2 create_cell "${cell[@]}"

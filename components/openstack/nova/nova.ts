@@ -2,6 +2,7 @@ import { type Cloud, hostsWith } from "../../config";
 import type { Host } from "../../hosts/host";
 import { type IniSections, merged, secret } from "../../core/render";
 import type { Service } from "../../core/service";
+import { checksPatches } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
 import { offersTls } from "../../security/stages";
 import { apiService } from "../api";
@@ -28,6 +29,14 @@ import { operations } from "./operations";
 import { tempest } from "./tempest";
 import { rbdOptions } from "../../shared/ceph-client/cluster";
 import { unfinished } from "./unfinished";
+import {
+  PRELOAD,
+  preloading,
+  releaseFiles,
+  releaseOptions,
+  releaseVariables,
+  upgrade,
+} from "./upgrade";
 
 export const NOVA_PORT = 8774;
 export const CONSOLE_PORT = 6080;
@@ -53,7 +62,8 @@ const service = apiService({
       uwsgi: {
         unit: "nova-api",
         program: "nova-api-wsgi",
-        preload: ["nova.api.openstack.compute.wsgi"],
+        module: "nova.wsgi.osapi_compute",
+        preload: preloading("nova.api.openstack.compute.wsgi"),
         threads: 1,
         patch: (cloud) => (offersTls(cloud) ? EVENTS_PATCH : undefined),
         minProcesses: (cloud) => cloud.nova.minApiProcesses,
@@ -68,7 +78,8 @@ const service = apiService({
       uwsgi: {
         unit: "nova-api-metadata",
         program: "nova-metadata-wsgi",
-        preload: ["nova.api.metadata.wsgi"],
+        module: "nova.wsgi.metadata",
+        preload: preloading("nova.api.metadata.wsgi"),
         // With eventlet's locks, two threads that serve requests at once can wait for each other for ever.
         threads: 1,
       },
@@ -86,8 +97,12 @@ const service = apiService({
   ],
   hasCertificate: true,
   needsAdmin: "controllers evacuate servers and swap their volumes with it",
-  files: accessFiles,
-  paths: [EVENTS_PATCH, policyPath("nova")],
+  upgrade,
+  environment: releaseVariables,
+  unitOptions: (cloud, unit) =>
+    offersTls(cloud) && unit === "nova-api" ? [checksPatches(cloud, "nova_events")] : [],
+  files: (cloud) => ({ ...accessFiles(cloud), ...releaseFiles(cloud) }),
+  paths: [EVENTS_PATCH, PRELOAD, policyPath("nova")],
   daemons: ["nova-conductor", "nova-novncproxy", "nova-scheduler"],
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",
@@ -179,6 +194,7 @@ export function commonSections(
       state_path: "/var/lib/nova",
       transport_url: transportUrl(cloud, "nova"),
       ...callTimeout(cloud),
+      ...releaseOptions(cloud),
     },
     cinder: {
       ...accountSection(cloud, account ?? "cinder"),

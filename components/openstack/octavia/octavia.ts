@@ -1,6 +1,7 @@
 import { lines } from "../../core/render";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
+import { hasEnvironment } from "../../release/environment";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import {
@@ -47,7 +48,7 @@ const api = apiService({
   needsAdmin: "it changes the ports and floating IPs of all projects",
   daemons: ["octavia-driver-agent", "octavia-housekeeping"],
   // All its units share /run/octavia, which has the agent's sockets. systemd would delete it when any of them stops.
-  unitOptions: ["RuntimeDirectoryPreserve=yes"],
+  unitOptions: () => ["RuntimeDirectoryPreserve=yes"],
   // The agent asks for Neutron's version once, when it starts, and uses wrong paths for ever if that fails. The API takes no version.
   files: (cloud) => ({
     "/etc/systemd/system/octavia-driver-agent.service.d/neutron.conf": {
@@ -62,8 +63,9 @@ const api = apiService({
     notice: "load balancers keep working. A change of one at that moment may fail",
     apiCallsMayFail: true,
   },
+  commands: ["octavia-db-manage"],
   schema: ["octavia-db-manage upgrade head"],
-  options: { namespaces: ["octavia"], unlisted: ["neutron", "ovn", "service_auth"] },
+  options: { namespaces: ["octavia"], unlisted: ["healthcheck", "neutron", "ovn", "service_auth"] },
   conf: (cloud) => ({
     DEFAULT: { transport_url: transportUrl(cloud, "octavia") },
     api_settings: {
@@ -74,6 +76,13 @@ const api = apiService({
     controller_worker: { network_driver: "allowed_address_pairs_driver" },
     database: databaseSection(cloud, "octavia"),
     driver_agent: { enabled_provider_agents: "ovn" },
+    // Without a backend, /healthcheck answers 204 from 2026.1 on.
+    ...(hasEnvironment(cloud) && {
+      healthcheck: {
+        backends: "disable_by_file",
+        disable_by_file_path: "/etc/octavia/healthcheck_disable",
+      },
+    }),
     keystone_authtoken: authtokenSection(cloud, "octavia"),
     // OVN's provider would take the public endpoint.
     neutron: {
@@ -97,9 +106,9 @@ export const octavia: Service = {
   rare: true,
   unfinished,
   // The form for a pool lacks OVN's only algorithm, and has no setting for that.
-  dashboardApache: [
+  dashboardApache: (staticFolder) => [
     "LoadModule substitute_module /usr/lib/apache2/modules/mod_substitute.so",
-    "<Directory /var/lib/openstack-dashboard/static/dashboard/js>",
+    `<Directory ${staticFolder}/dashboard/js>`,
     "    SetOutputFilter SUBSTITUTE",
     "    SubstituteMaxLineLength 20M",
     `    Substitute "s|'LEAST_CONNECTIONS','ROUND_ROBIN','SOURCE_IP'|'SOURCE_IP_PORT'|n"`,

@@ -1,6 +1,7 @@
 import type { Cloud, HostConfig } from "../../config";
 import { lines, secret } from "../../core/render";
 import { vipUrl } from "../../core/url";
+import { hasEnvironment, prefix, sitePackages } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
 import { offersTls } from "../../security/stages";
 import { KEYSTONE_PORT } from "../oslo";
@@ -28,6 +29,9 @@ export const discoveryUrl = ({ openid }: Cloud): string =>
 export function apacheConf(cloud: Cloud, host: HostConfig): string {
   const { authority, cliClientId, clientId, scopes } = cloud.openid!;
   const { browser, redirect, token } = loginPaths(cloud);
+  const program = hasEnvironment(cloud)
+    ? `${sitePackages(cloud)}/keystone/wsgi/api.py`
+    : "/usr/bin/keystone-wsgi-public";
   const location = (path: string, ...rules: string[]): string[] => [
     `<Location ${path}>`,
     ...rules.map((rule) => `    ${rule}`),
@@ -51,8 +55,8 @@ export function apacheConf(cloud: Cloud, host: HostConfig): string {
     "",
     `WSGISocketPrefix /run/${UNIT}/wsgi`,
     "WSGIRestrictEmbedded On",
-    "WSGIDaemonProcess openid threads=2",
-    "WSGIScriptAlias / /usr/bin/keystone-wsgi-public process-group=openid application-group=%{GLOBAL}",
+    `WSGIDaemonProcess openid threads=2${hasEnvironment(cloud) ? ` python-home=${prefix(cloud)}` : ""}`,
+    `WSGIScriptAlias / ${program} process-group=openid application-group=%{GLOBAL}`,
     "",
     `Include ${DISCOVERED}`,
     ...(authority ? [`OIDCCABundlePath ${AUTHORITY}`] : []),

@@ -31,6 +31,7 @@ export const openid: Service = {
   whenItDies: "HAProxy uses the others. Users stay logged in",
   health: "/healthcheck",
   memoryMiB: 150,
+  upgrade: {},
   packages: ["apache2-bin", "libapache2-mod-auth-openidc", "libapache2-mod-wsgi-py3"],
   ownUnits: [`${UNIT}.service`],
   ports: [tcp(PORT, "login by OpenID, for HAProxy", PROXIED)],

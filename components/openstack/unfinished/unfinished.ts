@@ -1,6 +1,7 @@
 import { type Check, scriptFile } from "../../core/document";
 import { lines, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { pythonProgram } from "../../release/environment";
 import { operations } from "./operations";
 
 const NAME = "openstack-ha-unfinished";
@@ -47,12 +48,11 @@ export const unfinished: Service = {
   },
 };
 
-function files({ cloud: { timeFactor, vips }, services }: Target): ServiceFiles {
+function files({ cloud, services }: Target): ServiceFiles {
+  const { timeFactor, vips } = cloud;
   const own = services.flatMap(({ name, unfinished: work }) => [
     ...(work ? [[`${FOLDER}/${name}.sql`, { content: `${work.end}\n` }] as const] : []),
-    ...(work?.program
-      ? [[`${FOLDER}/${name}`, { content: scriptFile(work.program), mode: "0755" }] as const]
-      : []),
+    ...(work?.program ? [[`${FOLDER}/${name}`, pythonProgram(cloud, work.program)] as const] : []),
   ]);
   return {
     ...Object.fromEntries<ServiceFiles[string]>(own),

@@ -30,6 +30,15 @@ const updates = z
         "The file in which `./cloud update` lists what the next `up` installs and restarts.",
       )
       .optional(),
+    lock: text(
+      /^(?![/-]|(?:.*\/)?\.\.\/)[\w./-]+\.txt$/,
+      "is not the path of a text file in the project",
+      "let ./cloud update set it",
+    )
+      .describe(
+        "The lock file in which `./cloud update` lists OpenStack's Python packages. It counts only for its own release. Default: that of openstack-ha.",
+      )
+      .optional(),
     sources: z
       .array(
         text(
@@ -43,6 +52,6 @@ const updates = z
       )
       .default([]),
   })
-  .describe("Updates of Debian's packages.");
+  .describe("Updates of Debian's and OpenStack's packages.");
 
 export const options = { blocks: { updates: updates.prefault({}) } } satisfies ServiceOptions;

@@ -69,25 +69,27 @@ export class Scratch {
   }
 
   /**
-   * Start `up`, and kill its whole process group when so many resources are there.
+   * Start `up`, and kill its whole process group when so many resources are there, or when its log matches.
    * @returns how many seconds it had run.
    * @throws Error if it ended before.
    */
-  async killedUp(resources: number): Promise<number> {
+  async killedUp(point: number | RegExp, ...flags: string[]): Promise<number> {
     const start = Date.now();
     const log = path.join(cloudFolder(this.stack), "up.log");
     fs.rmSync(log, { force: true });
-    const child = spawn("./cloud", ["up"], {
+    const child = spawn("./cloud", ["up", ...flags], {
       cwd: ROOT,
       detached: true,
       env: this.environment,
       stdio: ["ignore", "inherit", "inherit"],
     });
-    const made = (): number =>
-      fs.existsSync(log) ? (fs.readFileSync(log, "utf8").match(/ created( |$)/gm) ?? []).length : 0;
-    while (made() < resources) {
+    const isThere = (text: string): boolean =>
+      typeof point === "number"
+        ? (text.match(/ created( |$)/gm) ?? []).length >= point
+        : point.test(text);
+    while (!fs.existsSync(log) || !isThere(fs.readFileSync(log, "utf8"))) {
       if (child.exitCode !== null)
-        throw new Error(`up ended before it had made ${resources} resources`);
+        throw new Error(`up ended before it had got to ${String(point)}`);
       await setTimeout(200);
     }
     if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");

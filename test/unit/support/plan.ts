@@ -52,6 +52,8 @@ export interface PlanOptions {
   readonly seed?: boolean;
   /** Default false. */
   readonly preview?: boolean;
+  /** Instead of index.ts. */
+  readonly program?: () => void;
 }
 
 /** Plans a configuration given as in a stack file, options by bare name. */
@@ -95,6 +97,10 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
   sdk.callsites = () => [];
   try {
     await pulumi.runtime.runInPulumiStack(async () => {
+      if (settings.program) {
+        settings.program();
+        return {};
+      }
       // `import` would not go by require.cache.
       // eslint-disable-next-line @typescript-eslint/no-require-imports
       const outputs: unknown = require(index);

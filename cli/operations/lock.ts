@@ -1,0 +1,36 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import type { Cloud } from "../../components/config";
+import { changedVersions, parseLock } from "../../components/config/release";
+import { ROOT, scriptPath } from "../../components/core/paths";
+import { collect } from "../../components/core/process";
+import { plural, some } from "../../components/core/text";
+import { hasEnvironment, lockFile, lockOf } from "../../components/release/environment";
+import { writeOption } from "../project/stack-edit";
+
+/**
+ * Writes a lock file with the fixes that have been published for the cloud's release, and names it in the stack file.
+ * @returns its path, or undefined if there are none.
+ */
+export async function updateLock(cloud: Cloud, snapshot?: string): Promise<string | undefined> {
+  if (!hasEnvironment(cloud)) return undefined;
+  const { release, stack } = cloud;
+  const until = snapshot ? ["--until", snapshot] : [];
+  const { status, stderr, stdout } = await collect(scriptPath("release/lock.py"), [
+    release,
+    "--fixes",
+    lockFile(cloud),
+    ...until,
+  ]);
+  if (status !== 0) throw new Error(stderr.trim());
+  const changed = changedVersions(lockOf(cloud).versions, parseLock(stdout).versions);
+  if (changed.length === 0) return undefined;
+  const file = `updates/${stack}-${release}.txt`;
+  fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
+  fs.writeFileSync(path.join(ROOT, file), stdout);
+  if (cloud.updates.lock !== file) writeOption(stack, ["updates", "lock"], file);
+  console.log(
+    `OpenStack ${release}\n  ${plural(changed.length, "package")}: ${some(changed)}\n  restarts: all its services`,
+  );
+  return file;
+}

@@ -1,0 +1,36 @@
+import { type Check, TURN_SECONDS, withParams } from "../../core/document";
+import type { Service } from "../../core/service";
+import { hasEnvironment, lockOf, prefix } from "../../release/environment";
+
+const check: Check = (cloud) => ({ params: { home: prefix(cloud) }, verify: "release/verify.sh" });
+
+/** The Python environment of a release that Debian doesn't have. components/release has how a cloud moves between releases. */
+export const release: Service = {
+  name: "release",
+  layer: "operations",
+  roles: ["controller", "compute"],
+  rare: true,
+  when: hasEnvironment,
+  mode: "per host",
+  why: "OpenStack's code, in a Python environment beside Debian's packages",
+  whenItDies: "nothing runs that could die",
+  health: "the environment is there",
+  memoryMiB: 0,
+  packages: ["sudo"],
+  ports: [],
+  impacts: [],
+  check,
+  stages: {
+    configure: {
+      content: ({ cloud, host }) => ({
+        ...withParams(check(cloud, host), {
+          // For the report.
+          final: cloud.finalRelease === cloud.release,
+          versions: Object.entries(lockOf(cloud).versions).map((pair) => pair.join(" ")),
+        }),
+        script: "release/configure.sh",
+        timeout: TURN_SECONDS,
+      }),
+    },
+  },
+};

@@ -1,0 +1,30 @@
+import * as path from "node:path";
+import * as command from "@pulumi/command";
+import * as pulumi from "@pulumi/pulumi";
+import type { Cloud } from "../config";
+import { scriptCommand } from "../core/paths";
+import { withMachine } from "../core/step";
+import { quoted } from "../core/text";
+import type { Host } from "../hosts/host";
+import { hasOwnLock, lockFile, prefix, shippedLock } from "./environment";
+
+/** Sends the release's environment to a host. The first copy builds it, on the machine that runs Pulumi. */
+export function copyEnvironment(
+  cloud: Cloud,
+  host: Host,
+  options: pulumi.CustomResourceOptions,
+): pulumi.Resource {
+  const lock = hasOwnLock(cloud)
+    ? quoted(path.relative(process.cwd(), lockFile(cloud)))
+    : scriptCommand(shippedLock(cloud));
+  const limit = `${60 * cloud.timeFactor}m`;
+  return new command.local.Command(
+    `release-copy-${host.name}`,
+    {
+      create: `${scriptCommand("release/send.py")} ${prefix(cloud)} ${lock}`,
+      stdin: pulumi.secret(pulumi.jsonStringify(host.connection)),
+      addPreviousOutputInEnv: false,
+    },
+    { ...options, ...withMachine(host), customTimeouts: { create: limit, update: limit } },
+  );
+}

@@ -1,0 +1,72 @@
+#!/usr/bin/python3
+"""Fail if what we patch in Nova or Neutron has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
+
+A patch of something that was renamed would do nothing, and its protection would be gone. This reads the sources, and imports nothing.
+"""
+
+import re
+import sys
+from pathlib import Path
+
+VERBS = "pause reboot rebuild rescue restore resume shelve shelve_offload start stop suspend unpause unrescue"
+# For each patch, by file: what it relies on. White space doesn't count.
+RELIES_ON = {
+    "nova-compute": {
+        "nova/service.py": ["rpc.get_server(target, endpoints, serializer)", "endpoints = [self.manager,"],
+        "nova/rpc.py": ["def get_server(target, endpoints, serializer=None)"],
+        "nova/virt/libvirt/driver.py": ["def spawn(self, context, instance,", "block_device_info=None, power_on=True, accel_info=None)"],
+        "nova/compute/manager.py": [
+            "self.driver.spawn(context, instance,",
+            "def _prep_resize(self, context, image, instance,",
+            "self._prep_resize(context, image, instance,",
+            "bdms, recreate,",
+            "target_state):",
+            *(f"def {verb}_instance(self, context, instance" for verb in VERBS.split()),
+            *(f"def {name}(self, context," for name in ("attach_volume", "detach_interface", "detach_volume")),
+        ],
+    },
+    "ceph_snapshots": {
+        "nova/image/glance.py": [
+            "class GlanceImageServiceV2",
+            "def _add_location(self, context, image_id, location)",
+            "self._add_location(context, image_id, location)",
+        ],
+    },
+    "nova_events": {
+        "nova/api/openstack/compute/server_external_events.py": [
+            "class ServerExternalEventsController",
+            "def create(self, req, body)",
+            "context = req.environ['nova.context']",
+            "context.can(see_policies.POLICY_ROOT % 'create', target={})",
+        ],
+    },
+    "fail_builds": {
+        "nova/conductor/manager.py": [
+            "def _bury_in_cell0(self, context, request_spec, exc, build_requests=None, instances=None, block_device_mapping=None,",
+            "def _create_block_device_mapping(self, cell, flavor, instance_uuid, block_device_mapping)",
+            "def _map_instance_to_cell(context, instance, cell)",
+        ],
+    },
+    "metadata-agent": {
+        "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],
+        "neutron/agent/metadata/driver_base.py": ["self.HEADER_CONFIG_TEMPLATE"],
+    },
+}
+
+
+def dense(text: str) -> str:
+    return re.sub(r"\s", "", text)
+
+
+def main(site: str, *patches: str) -> None:
+    for patch in patches or RELIES_ON:
+        for name, parts in RELIES_ON[patch].items():
+            file = Path(site, name)
+            source = dense(file.read_text(encoding="utf-8")) if file.exists() else ""
+            for part in parts:
+                if dense(part) not in source:
+                    sys.exit(f"the patch {patch} expected `{part}` in {file}, got other code. Fix: update openstack-ha, or undo the update")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

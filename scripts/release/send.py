@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Copy a release's environment to a host, unless it is there. Usage: send.py PATH_ON_HOST LOCK_FILE < CONNECTION
+
+CONNECTION is that of a remote command of Pulumi, as JSON.
+"""
+
+import json
+import shlex
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+sys.dont_write_bytecode = True
+from build import archive  # noqa: E402
+
+# It gets its name when it is whole.
+UNPACK = """umask 022; mkdir -p "${0%/*}"; exec 9<"${0%/*}"; flock 9; [ ! -d "$0" ] || exit 0
+rm -rf "$0.part"; mkdir "$0.part"; tar -xz --no-same-owner --no-same-permissions -C "$0.part"; sync -f "$0.part"; mv -T "$0.part" "$0"
+"""
+
+
+def ssh_config(folder: Path, name: str, connection: dict[str, Any]) -> str:
+    (folder / name).touch(0o600)
+    (folder / name).write_text(connection["privateKey"])
+    (folder / f"{name}.known").write_text(f"{name} {connection['hostKey']}\n")
+    return f"""Host {name}
+HostName {connection["host"]}
+Port {connection.get("port", 22)}
+User {connection.get("user", "root")}
+HostKeyAlias {name}
+IdentityFile "{folder / name}"
+IdentitiesOnly yes
+UserKnownHostsFile "{folder / name}.known"
+StrictHostKeyChecking yes
+BatchMode yes
+ConnectTimeout 60
+ServerAliveInterval 60
+""" + (f"ProxyJump bastion\n{ssh_config(folder, 'bastion', connection['proxy'])}" if "proxy" in connection else "")
+
+
+def main(home: Path, lock: Path) -> None:
+    connection = json.load(sys.stdin)
+
+    def on_host(*command: str, stdin: Any = subprocess.DEVNULL) -> int:
+        sudo = [] if connection.get("user", "root") == "root" else ["sudo", "-n"]
+        with tempfile.TemporaryDirectory() as folder:
+            config = Path(folder, "config")
+            config.write_text(ssh_config(Path(folder), "host", connection))
+            return subprocess.run(["ssh", "-F", config, "host", shlex.join([*sudo, *command])], stdin=stdin, check=False).returncode
+
+    if on_host("test", "-d", str(home)) == 0:
+        return
+    with archive(home, lock).open("rb") as packed:
+        if on_host("sh", "-ec", UNPACK, str(home), stdin=packed):
+            sys.exit(f"expected {home} on {connection['host']}, got the error above. Fix: see that it has 2 GiB free, then ./cloud up")
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]), Path(sys.argv[2]))
