@@ -23,6 +23,7 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
     ...until,
   ]);
   if (status !== 0) throw new Error(stderr.trim());
+  process.stderr.write(stderr);
   const changed = changedVersions(lockOf(cloud).versions, parseLock(stdout).versions);
   if (changed.length === 0) return undefined;
   const file = `updates/${stack}-${release}.txt`;

@@ -23,6 +23,22 @@ def fixes_of(lock: str, services: set[str]) -> list[str]:
     ]
 
 
+def resolve(wanted: Path, limits: list[str], options: list[str]) -> str:
+    with tempfile.NamedTemporaryFile("w") as file:
+        print(*limits, sep="\n", file=file, flush=True)
+        try:
+            return uv_pip("compile", wanted, "--constraints", file.name, "--generate-hashes", "--no-header", "--no-annotate", *options)
+        except SystemExit as error:
+            # A locked version that was withdrawn without a successor must not block all other fixes. uv takes it only by its number.
+            yanked = re.findall(r"(\S+==\S+)\s+was\s+yanked", str(error))
+            locked = {limit.split(",")[0].replace(">=", "==") for limit in limits}
+            kept = [pin for pin in yanked if pin in locked and pin not in limits]
+            if not kept:
+                raise
+    print(f"warning: {', '.join(kept)} stays, though PyPI has withdrawn it: there is no successor", file=sys.stderr)
+    return resolve(wanted, limits + kept, options)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release")
@@ -37,10 +53,7 @@ def main() -> None:
         limits = fixes_of(given.fixes.read_text(), services)
     else:
         limits = [line for line in given.constraints.read_text().splitlines() if line.split("=")[0] not in services]
-    with tempfile.NamedTemporaryFile("w") as file:
-        print(*limits, sep="\n", file=file, flush=True)
-        until = ["--exclude-newer", given.until] if given.until else []
-        pins = uv_pip("compile", wanted, "--constraints", file.name, "--generate-hashes", "--no-header", "--no-annotate", *until)
+    pins = resolve(wanted, limits, ["--exclude-newer", given.until] if given.until else [])
     print(f"# OpenStack {given.release}\n{pins}", end="")
 
 
