@@ -1113,6 +1113,7 @@ const LIBRARY_FILES = [
   "units.sh",
   "lib.sh",
   "freeze.py",
+  "patched.py",
 ];
 const INSTALLED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(LIBRARY_FILES.map((name) => [name, `host/local/lib/openstack-ha/${name}`])),
