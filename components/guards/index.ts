@@ -211,8 +211,7 @@ export class Guards {
     const { cloud, life } = this;
     const dead = deadHosts(this.known, cloud);
     if (life.rebuilt.length + dead.length === 0) return;
-    // Those of the last update are better: this one may rotate the keys.
-    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    needCredentials(cloud, outputs);
     if (life.restored) return this.checkRestore(life.restored);
     const asked = [
       ...life.rebuilt.map((host) => objections(cloud, host)),
@@ -244,7 +243,7 @@ export class Guards {
   private async checkUpgrade(outputs: Outputs): Promise<void> {
     const { cloud, state } = this;
     if (!releaseChange(cloud, state)?.needsHealth || !this.runs("health")) return;
-    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    needCredentials(cloud, outputs);
     status(`${PHASE}health before the upgrade`);
     const deployed = { ...cloud, ...deployedCloud(state.resources) };
     const wrong = problems(await healthWithin(deployed, this.healthySeconds, status));
@@ -264,7 +263,7 @@ export class Guards {
       refuse([
         "hosts can't be reinstalled and updated at once. Fix: ./cloud config unset updates.record, and update afterwards",
       ]);
-    if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+    needCredentials(cloud, outputs);
     status(`${PHASE}update`);
     await rollout.run();
   }
@@ -300,6 +299,11 @@ export class Guards {
       vip,
     });
   }
+}
+
+/** Those of the last update are better: this one may rotate the keys. */
+function needCredentials(cloud: Cloud, outputs: Outputs): void {
+  if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
 }
 
 function refuse(reasons: readonly string[]): void {
