@@ -44,7 +44,7 @@ units_disabled() {
   done
 }
 
-# units_active UNIT...: all run. If not, print which does not.
+# units_active UNIT...: all run, and none ends soon after each start. If not, print which.
 units_active() {
   local unit
   for unit in "$@"; do
@@ -53,6 +53,25 @@ units_active() {
       return 1
     }
   done
+  (($#)) && [[ $(systemctl show --property NRestarts --value "$@") =~ [2-9]|[1-9][0-9] ]] || return 0
+  for unit in "$@"; do
+    ! keeps_ending "$unit" || {
+      echo "$unit ends soon after each start. Fix: see ./cloud logs $STEP_HOST $STEP_SERVICE"
+      return 1
+    }
+  done
+}
+
+# The id of systemd's message "Scheduled restart job".
+RESTARTED=5eb03494b6584870a536b337290809b3
+
+# keeps_ending UNIT: its last run was short, and this one isn't much longer yet.
+keeps_ending() {
+  local starts run
+  mapfile -t starts < <(journalctl --quiet --boot --lines 2 --output short-unix "UNIT=$1" "MESSAGE_ID=$RESTARTED" | cut -d. -f1)
+  ((${#starts[@]} == 2)) || return 1
+  run=$((starts[1] - starts[0]))
+  ((run < 60 * TIME_FACTOR && EPOCHSECONDS - starts[1] <= 3 * run / 2 + 1))
 }
 
 # unit_problem UNIT: the last line of its log, for an error message.

@@ -359,6 +359,7 @@ show)
   StateChangeTimestamp) [[ ! -e ${state}/$unit.since ]] || echo "@$(<${state}/$unit.since)" ;;
   NeedDaemonReload) [[ -e ${state}/$unit.edited ]] && echo yes || echo no ;;
   MainPID) echo 4711 ;;
+  NRestarts) cat ${state}/restarts 2>/dev/null ;;
   esac
   exit ;;
 esac
@@ -739,6 +740,23 @@ serial(
     t.deepEqual(differences(await r.check(UNIT(r))), []);
   },
 );
+
+serial("a unit that ends soon after each start is not healthy until it has lasted", async (t) => {
+  const r = serviceManager(room(t));
+  r.write("units/demo.service.active", "");
+  const found = async (...secondsAgo: number[]) => {
+    r.write("units/restarts", `${secondsAgo.length}\n`);
+    const lines = secondsAgo.map((ago) => `echo ${now() - ago}.25 ctl1 systemd: restart\n`);
+    r.program("journalctl", lines.join(""));
+    const script = "verify() { units_active demo.service; }\nverified 0\n";
+    return differences(await r.check(on(r, "ctl1", script)));
+  };
+  t.deepEqual(await found(51, 1), [
+    "demo.service ends soon after each start. Fix: see ./cloud logs ctl1 demo",
+  ]);
+  // One restart, two that are far apart, and a loop that has ended.
+  for (const restarts of [[1], [900, 1], [70, 60]]) t.deepEqual(await found(...restarts), []);
+});
 
 serial("units_active says which unit does not run", async (t) => {
   const r = serviceManager(room(t));
