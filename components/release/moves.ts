@@ -83,7 +83,10 @@ export class Moves {
   /** The service's start step has to run whenever this one has. */
   halt(entry: Service, host: Host): readonly Step[] {
     const halts = haltsOf(entry, this.direction);
-    if (!halts || host.state !== "active") return [];
+    // A drain stops what each host runs for itself, and leaves a controller's services alone.
+    const isOff =
+      host.state === "absent" || (host.state === "drained" && entry.mode === "per host");
+    if (!halts || isOff) return [];
     return remember(this.made, `${entry.name} halt ${host.name}`, () => {
       const { cloud } = this.context;
       const params = {

@@ -56,7 +56,7 @@ function after(...ups: Options[]): State {
   );
 }
 
-function planFor(history: History): Promise<Planned> {
+function planFor(history: History, more: Options = {}): Promise<Planned> {
   const program = () => {
     const cloud = loadCloud();
     const secrets = new Secrets(cloud);
@@ -71,7 +71,7 @@ function planFor(history: History): Promise<Planned> {
       history,
     ).all();
   };
-  return planOf(options({ release: history.wanted }), { program });
+  return planOf(options({ ...more, release: history.wanted }), { program });
 }
 
 /** Those of the steps that don't wait for the one before them. */
@@ -179,6 +179,21 @@ test.serial("on the way back, all of Nova has stopped before its data changes", 
       ),
       [],
     );
+});
+
+test.serial("on the way back, Nova also stops on a controller that is drained", async (t) => {
+  const hosts = (development.options.hosts as Options[]).map((host) =>
+    host.name === "ctl3"
+      ? { ...host, roles: ["controller", "compute"], state: "drained" }
+      : host.name === "cmp2"
+        ? { ...host, roles: ["compute", "storage"] }
+        : host,
+  );
+  const plan = await planFor(
+    { wanted: OLD, oldest: OLD, upgradedTo: NEW, isMoving: true },
+    { hosts },
+  );
+  t.deepEqual(outOfOrder(plan, "nova-halt-ctl3 nova-revert-ctl1 nova-start-ctl3"), []);
 });
 
 test.serial("the next up after a move has the same steps", async (t) => {
