@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { parseDocument, stringify, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Cloud } from "../../components/config";
 import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+import { NEWEST_RELEASE } from "../../components/config/release";
 import { roles } from "../../components/config/schema";
 import { renewedUntil } from "./renewal";
 
@@ -43,8 +44,11 @@ export function projectFiles(site: Site, found?: string): Record<string, string>
 
 function stackFile({ backend, keystoneOnly, oneHost }: Site, found?: string): string {
   const whole = found ?? read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
-  const secured = `${whole.replace(/^.*:security:.*\n/m, "")}  ${NAMESPACE}:security: {tls: required, certificatesUntil: ${renewedUntil()}}\n`;
-  const text = oneHost ? firstHostAlone(secured) : secured;
+  const current = `${whole.replace(/^.*:(release|security):.*\n/gm, "")}\
+  ${NAMESPACE}:release: "${NEWEST_RELEASE}"
+  ${NAMESPACE}:security: {tls: required, certificatesUntil: ${renewedUntil()}}
+`;
+  const text = oneHost ? firstHostAlone(current) : current;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #
 # All options are in node_modules/${NAMESPACE}/docs/options.md. To check this file: ./cloud config check

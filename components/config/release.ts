@@ -9,6 +9,9 @@ export const RELEASES = ["2025.1", "2026.1"] as const;
 /** Debian's packages have it. Each other one has a lock file in scripts/release. */
 export const DEBIANS_RELEASE = RELEASES[0];
 
+/** What `init` writes. */
+export const NEWEST_RELEASE = RELEASES.at(-1)!;
+
 const NAMES = new Map([
   ["epoxy", "2025.1"],
   ["gazpacho", "2026.1"],

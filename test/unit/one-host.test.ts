@@ -38,7 +38,8 @@ test("init writes a valid cloud of one host for each backend", (t) => {
       keystoneOnly: false,
       oneHost: true,
     });
-    const { hosts } = parsedCloud(optionsOf(files["Pulumi.dev.yaml"]!), "dev");
+    const { hosts, release } = parsedCloud(optionsOf(files["Pulumi.dev.yaml"]!), "dev");
+    t.is(release, "2026.1");
     t.deepEqual(
       hosts.map(({ roles }) => roles),
       [["controller", "compute", "network", "storage"]],
