@@ -47,6 +47,13 @@ RELIES_ON = {
             "def _map_instance_to_cell(context, instance, cell)",
         ],
     },
+    "neutron_ring": {
+        "neutron/db/ovn_hash_ring_db.py": [
+            "def add_node(context, group_name, node_uuid, created_at=None)",
+            "def remove_node_by_uuid(context, node_uuid)",
+        ],
+        "neutron/plugins/ml2/drivers/ovn/mech_driver/mech_driver.py": ["ovn_hash_ring_db.add_node(context, self.hash_ring_group,"],
+    },
     "metadata-agent": {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],
         "neutron/agent/metadata/driver_base.py": ["self.HEADER_CONFIG_TEMPLATE"],

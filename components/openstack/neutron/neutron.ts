@@ -1,8 +1,10 @@
 import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
+import { timeoutsOf } from "../../config/timeouts";
+import { scriptFile } from "../../core/document";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
-import { hasEnvironment } from "../../release/environment";
+import { checksPatches, hasEnvironment } from "../../release/environment";
 import { usesTls } from "../../security/stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
@@ -22,6 +24,7 @@ import { tempest } from "./tempest";
 export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
+const RING_PATCH = "/usr/local/lib/openstack-ha/neutron_ring.py";
 const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
 
 export const neutron: Service = apiService({
@@ -52,6 +55,7 @@ export const neutron: Service = apiService({
           hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
           "neutron.plugins.ml2.plugin",
         ],
+        patch: () => RING_PATCH,
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,
@@ -62,8 +66,13 @@ export const neutron: Service = apiService({
     },
   ],
   hasCertificate: true,
-  files: neutronPolicy,
-  paths: [policyPath("neutron")],
+  unitOptions: (cloud, unit) =>
+    unit === "neutron-api" ? [checksPatches(cloud, "neutron_ring")] : [],
+  files: (cloud) => ({
+    ...neutronPolicy(cloud),
+    [RING_PATCH]: { content: scriptFile("neutron/neutron_ring.py") },
+  }),
+  paths: [policyPath("neutron"), RING_PATCH],
   daemonsWithoutUnit: ["neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   restarts: {
     what: "Neutron's workers",
@@ -153,6 +162,11 @@ function ml2Conf(cloud: Cloud): IniSections {
       ...(cloud.neutron.nameservers.length > 0
         ? { dns_servers: cloud.neutron.nameservers.join(",") }
         : {}),
+      // From 2026.1 on, Neutron writes this into OVN's database at each start, over what OVN's step has set.
+      ...(hasEnvironment(cloud) && {
+        bfd_min_rx: timeoutsOf(cloud).bfdMs,
+        ha_failover_strategy: "manual",
+      }),
       enable_distributed_floating_ip: cloud.neutron.distributedFloatingIps,
       // Neutron keeps them for ever: a server that makes up addresses would fill OVN's database.
       mac_binding_age_threshold: 300,
