@@ -121,7 +121,7 @@ test.serial("killed: an upgrade that is killed three times converges", async (t)
   for (const point of [
     /neutron-expand-ctl1 creating/,
     /nova-halt-ctl\d (cre|upd)ated/,
-    /nova-compute-start-cmp1 updating/,
+    /steps-apply-cmp1 updating/,
   ]) {
     t.log(
       `killed at ${point.source} after ${await site.killedUp(point, "--yes", "--skip-first-server", "--", "--skip-preview")} s`,

@@ -7,6 +7,11 @@ mapfile -t units < <(param units)
 healthy() { leaves_one; }
 ready() { verify; }
 
+# After an upgrade's halt, users get the API back first. On small hosts, all daemons together take several times as long.
+if ! checking && ! systemctl is-active --quiet nova-api.service; then
+  units_up nova-api.service "${files[@]}"
+  wait_for "$START_SECONDS" "an answer of nova-api" answers "$(param urls | head -n 1)"
+fi
 units_running "${units[*]}" "${files[@]}"
 verified "$START_SECONDS"
 

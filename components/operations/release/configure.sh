@@ -6,7 +6,7 @@ verified 0
 
 # Daemons can't write there, and would compile at each start. Some packages have templates that don't compile.
 compile() {
-  nice "$home/bin/python3" -W ignore -m compileall -qq -j 4 "$home/lib" || (($? == 1))
+  nice "$home/bin/python3" -W ignore -m compileall -qq -j 4 -x /tests/ "$home/lib" || (($? == 1))
   touch "$home/compiled"
 }
 [[ -e $home/compiled ]] || change "compiled $home" compile
