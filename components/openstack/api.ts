@@ -147,14 +147,13 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, minProcesses, patch, preload = [], ...app }) => [
+    ...mapped(programs, ({ ini, patch, preload = [], ...app }) => [
       ini,
       {
         content: uwsgiIni(cloud, {
           account: name,
-          processes: Math.max(cloud.workers.apiProcesses, minProcesses?.(cloud) ?? 1),
-          threads: cloud.workers.apiThreads,
           ...app,
+          ...workersOf(cloud, app),
           patch: patch?.(cloud),
           preload: typeof preload === "function" ? preload(cloud) : preload,
         }),
@@ -232,6 +231,12 @@ export function apiService(args: ApiServiceArgs): Service {
       vips: ["internal", "public"],
       mode: "http",
       check: HEALTHCHECK,
+      ...(uwsgi && {
+        slots: (cloud: Cloud): number => {
+          const { processes, threads } = workersOf(cloud, uwsgi);
+          return processes * threads;
+        },
+      }),
       ...offer,
     })),
     impacts: [
@@ -304,6 +309,20 @@ export function apiService(args: ApiServiceArgs): Service {
 }
 
 const HEALTHCHECK = "/healthcheck";
+
+function workersOf(
+  cloud: Cloud,
+  {
+    minProcesses,
+    processes,
+    threads,
+  }: Pick<NonNullable<Api["uwsgi"]>, "minProcesses" | "processes" | "threads">,
+): Pick<Uwsgi, "processes" | "threads"> {
+  return {
+    processes: processes ?? Math.max(cloud.workers.apiProcesses, minProcesses?.(cloud) ?? 1),
+    threads: threads ?? cloud.workers.apiThreads,
+  };
+}
 
 /** The commands that create a service's schema, run once for the whole cloud as `account`. */
 export function schemaStage(name: string, account: string, schema: readonly string[]): StagePlan {

@@ -43,6 +43,7 @@ const CASES: Record<string, string[]> = {
     'haproxy_backend_http_responses_total{code="5xx"} 0+10 0+100',
     'haproxy_backend_http_responses_total{code="2xx"} 0+1000',
   ],
+  ApiRefusesRequests: ["haproxy_frontend_requests_denied_total{} 0+5 0+100"],
   CertificateExpires: noticed("certificate"),
   RabbitAlarm: ["rabbitmq_alarms_memory_used_watermark{} 0 1"],
   RabbitMessagesWait: ["rabbitmq_queue_messages_unacked{} 20 900"],

@@ -9,6 +9,7 @@ import { hostUrl } from "../../core/url";
 import { tlsSecrets, TRUST_CONTROLLERS } from "../../security/identities";
 import { offersTls } from "../../security/stages";
 import { metricsFrontend, operations } from "./operations";
+import { queueLimits, REFUSAL } from "./overload";
 import { section } from "./section";
 import {
   apiServer,
@@ -42,6 +43,12 @@ const REQUEST_IDS = [
   "http-request capture req.fhdr(X-Openstack-Request-Id) len 40",
   "capture response header X-Openstack-Request-Id len 40",
   "option httplog",
+];
+
+/** If a server disconnects before it answers, repeat safe requests on another one. */
+const RETRIES = [
+  "http-request disable-l7-retry unless METH_GET",
+  "retry-on conn-failure empty-response",
 ];
 
 /** It answers on its socket and serves what its configuration says. */
@@ -116,7 +123,7 @@ function haproxyFiles({ cloud, host, services }: Target): ServiceFiles {
       content: haproxyConf(cloud, host, services),
       group: "haproxy",
       mode: "0640",
-      validate: ["haproxy", "-c", "-q", "-f", "{}"],
+      validate: ["haproxy", "-c", "-f", "{}"],
     },
   };
 }
@@ -136,6 +143,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
         : []),
       ...sorter(cloud, frontend),
       listen(cloud, host, service, frontend, routes(cloud, services, frontend)),
+      ...(frontend.transfers ? [transfers(cloud, host, service, frontend)] : []),
       ...(frontend.singleWriter
         ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
         : []),
@@ -230,27 +238,20 @@ function listen(
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
           `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? `${10 * cloud.timeFactor}s`}`,
-          // If a server disconnects before it answers, repeat safe requests on another one.
-          "http-request disable-l7-retry unless METH_GET",
-          "retry-on conn-failure empty-response",
+          ...RETRIES,
           // A request that waits for a dead host fails then, and is repeated too.
           "option srvtcpka",
           // A client that sends slowly must not occupy a server's thread. Only what fits the buffer is complete before it goes on.
           ...(frontend.patient ? [] : ["option http-buffer-request"]),
-          // No `option abortonclose`: a client that sends and closes would free its slot while the server still works.
-          ...(frontend.slots
-            ? [
-                `http-request set-priority-class int(1) if { dst ${cloud.vips.public} }`,
-                "http-request set-var(txn.received) req.body_len",
-                "http-request deny deny_status 413 if { req.body_size,sub(txn.received) gt 0 }",
-              ]
-            : []),
+          REFUSAL,
+          ...queueLimits(cloud, frontend, serversOf(cloud, service).length),
           // Failed requests reveal a dead server sooner than the next check.
           `default-server ${pace} fastinter 500ms observe layer4 error-limit 2 on-error mark-down`,
         ]
       : ["option tcplog", "option clitcpka"]),
     ...(frontend.singleWriter ? awaitWriter(cloud) : []),
     ...toOthers,
+    ...(frontend.transfers ? [`use_backend ${frontend.name}-transfers if transfer`] : []),
     "option httpchk",
     `http-check send ${check}`,
     "http-check expect status 200",
@@ -268,6 +269,25 @@ function listen(
       const turn = i > 0 ? "backup" : "on-marked-up shutdown-backup-sessions";
       return `server ${name} ${relaySocket(frontend, name)} check addr ${management} port ${frontend.checkPort} on-marked-down shutdown-sessions ${turn}`;
     }),
+  ]);
+}
+
+/** The same servers without a limit. */
+function transfers(cloud: Cloud, here: HostConfig, service: Service, frontend: Frontend): string {
+  return section(`backend ${frontend.name}-transfers`, [
+    "mode http",
+    "balance leastconn",
+    "option srvtcpka",
+    `timeout server ${longTimeout(cloud, frontend)}`,
+    ...RETRIES,
+    REFUSAL,
+    // It has no checks of its own, but HAProxy wants these alike.
+    "option httpchk",
+    "http-check disable-on-404",
+    ...serversOf(cloud, service).map(
+      (server) =>
+        `server ${server.name} ${apiServer(cloud, here, server, frontend.port)} track ${frontend.name}/${server.name}`,
+    ),
   ]);
 }
 

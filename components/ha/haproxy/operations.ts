@@ -48,6 +48,17 @@ export const operations: Operations = {
         "Take a failed request's id from `./cloud logs HOST haproxy`, and follow it with `./cloud logs --request ID`.",
     },
     {
+      name: "ApiRefusesRequests",
+      query:
+        "sum by (cloud, proxy) (rate(haproxy_frontend_requests_denied_total{CLOUD}[5m])) > 0.2",
+      minutes: 5,
+      severity: "warning",
+      summary: "HAProxy refuses requests to {{ $labels.proxy }}",
+      cause: "The API gets more requests than it can serve, or a client keeps failing to log in.",
+      remedy:
+        "Find the client in `./cloud logs HOST haproxy`. If the load is wanted, give the API more workers (docs/sizing.md).",
+    },
+    {
       name: "CertificateExpires",
       ...noticed("certificate"),
       minutes: 0,

@@ -51,6 +51,8 @@ const api = apiService({
       // Glance passes an import to another controller without a certificate.
       protection: { by: "proxy", login: "a token" },
       patient: true,
+      slots: ({ workers }) => workers.apiProcesses * workers.apiThreads,
+      transfers: "^/v2/images/[^/]+/(file|stage)$",
       endpoint: { type: "image", description: "OpenStack Image" },
     },
   ],

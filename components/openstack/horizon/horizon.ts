@@ -74,6 +74,7 @@ export const horizon: Service = {
       // It shows the form again.
       login: { path: "/auth/+(login|password)", refused: 200 },
       costlyCheck: true,
+      slots: ({ horizon }) => horizon.processes * horizon.threads,
     },
   ],
   impacts: [

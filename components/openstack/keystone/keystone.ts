@@ -68,6 +68,7 @@ export const keystone: Service = {
       check: "/healthcheck",
       login: { path: "/(auth/+tokens|password)/*$", refused: 401 },
       slots: ({ keystone }) => keystone.processes * keystone.threads,
+      anonymous: true,
       endpoint: { type: "identity", description: "OpenStack Identity", path: "/v3" },
     },
   ],

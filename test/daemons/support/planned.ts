@@ -12,12 +12,17 @@ export async function plannedImage(plan: Planned, host: string): Promise<Image> 
   const stdin = (name: string) =>
     inspect(plan.named(`${name}-${host}`).inputs.stdin).value as string;
   const image = await Image.open(role);
-  image.must(`hostname ${host}; sysctl -q net.ipv4.ip_nonlocal_bind=1`);
-  for (const address of new Set(Object.values(addresses)))
-    image.must(`ip address add ${address}/32 dev lo`);
-  image.must("sh -s", stdin("base-runner"));
-  image.must(`${RUNNER} --secrets`, stdin("base-secrets"));
-  for (const document of documentsOn(plan, host))
-    if (document.files) image.must(RUNNER, JSON.stringify({ ...document, script: undefined }));
+  try {
+    image.must(`hostname ${host}; sysctl -q net.ipv4.ip_nonlocal_bind=1`);
+    for (const address of new Set(Object.values(addresses)))
+      image.must(`ip address add ${address}/32 dev lo`);
+    image.must("sh -s", stdin("base-runner"));
+    image.must(`${RUNNER} --secrets`, stdin("base-secrets"));
+    for (const document of documentsOn(plan, host))
+      if (document.files) image.must(RUNNER, JSON.stringify({ ...document, script: undefined }));
+  } catch (error) {
+    image.close();
+    throw error;
+  }
   return image;
 }
