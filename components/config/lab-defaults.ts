@@ -1,4 +1,4 @@
-import { isMap, valueAt } from "./tree";
+import { isMap, valueAt, withDefaults } from "./tree";
 
 /**
  * What a lab sets differently from real servers, and why. All other defaults hold everywhere. An option in
@@ -17,6 +17,8 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "pacemaker.dcDeadtimeSeconds": 3,
   // Failovers are measured there.
   "pacemaker.systemdSeconds": 20,
+  // All hosts share two cores, and each check of a VIP starts 70 processes.
+  "pacemaker.monitorSeconds": 10,
   // Its BMCs answer and switch at once.
   "fencing.answerSeconds": 3,
   "fencing.powerSeconds": 15,
@@ -67,17 +69,11 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
 /** The options of a stack, with the lab's defaults filled in if it is one. */
 export function withLabDefaults(options: unknown): unknown {
   if (!isMap(options) || (options.backend ?? "lab") !== "lab") return options;
-  const filled = { ...options };
   const defaults = { ...LAB_DEFAULTS };
   // Older stack files spell out this former default, for which the lab's grace is too short.
   const heartbeat = valueAt(options, ["ceph", "heartbeatSeconds"]);
   if (heartbeat === 2) defaults["ceph.heartbeatGraceSeconds"] = 3 * heartbeat;
-  for (const [option, value] of Object.entries(defaults)) {
-    const [block, name] = option.split(".") as [string, string];
-    const given = filled[block] ?? {};
-    if (isMap(given) && given[name] === undefined) filled[block] = { ...given, [name]: value };
-  }
-  return filled;
+  return withDefaults(options, defaults);
 }
 
 /** For an option's description; empty where a lab sets nothing else. */

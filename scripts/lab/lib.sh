@@ -170,6 +170,7 @@ use_cgroup2() {
 cg_lab() { printf '%s/osha-%s' "$CGROUP2" "$LAB"; }
 cg_host() { printf '%s/osha-%s/%s' "$CGROUP2" "$LAB" "$1"; }
 cg_mirror() { printf '%s/osha-%s/apt.mirror' "$CGROUP2" "$LAB"; }
+cg_pace() { printf '%s/osha-%s/ksm.pace' "$CGROUP2" "$LAB"; }
 cg_bmc() { printf '%s/osha-%s/%s.bmc' "$CGROUP2" "$LAB" "$1"; }
 
 # Equal shares of the machine's cores: a host that boots takes no more from the others than one more server would. Without
@@ -286,8 +287,14 @@ has_ksm() { [[ -e /sys/kernel/mm/ksm/general_profit && -w /sys/kernel/mm/ksm/run
 
 # 1 is on already, and with 2 someone has separated the pages on purpose.
 merge_pages() {
-  has_ksm && [[ $(</sys/kernel/mm/ksm/run) == 0 ]] || return 0
-  { echo 500 >/sys/kernel/mm/ksm/pages_to_scan && echo 1 >/sys/kernel/mm/ksm/run && : >"$STATE/ksm"; } 2>/dev/null || true
+  has_ksm || return 0
+  if [[ $(</sys/kernel/mm/ksm/run) == 0 ]]; then
+    { echo 500 >/sys/kernel/mm/ksm/pages_to_scan && echo 1 >/sys/kernel/mm/ksm/run && : >"$STATE/ksm"; } 2>/dev/null || true
+  fi
+  [[ -e $STATE/ksm ]] && cg_dead "$(cg_pace)" || return 0
+  mkdir -p "$(cg_pace)"
+  # One for the machine. That of a second lab takes over when the first lab ends.
+  detach "$(cg_pace)" /dev/null flock "$STATE/ksm" bash -c "$(<"$HERE/pace.sh")"
 }
 
 merge_no_pages() {

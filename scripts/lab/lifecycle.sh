@@ -18,6 +18,7 @@ verb_resume() {
     cg_alive "$(cg_host "$host")" && cg_alive "$(cg_bmc "$host")" || down+=("$host")
   done
   if ((${#down[@]} == 0)) && network_is_up; then
+    merge_pages
     mirror_up "${hosts[@]}"
     if ((MIRROR_CHANGED)); then echo "repaired: package source of lab $LAB"; else echo "unchanged: all hosts run"; fi
     return

@@ -48,7 +48,7 @@ install_scripts() {
   [[ $HERE != "$LABDIR/bin" ]] || return 0
   mkdir -p "$LABDIR/bin"
   # lab comes last: a BMC may call it at any moment, and it reads the others.
-  for f in lib.sh image.sh mirror.sh mirror.py network.sh uplink.sh power.sh disk.sh host.sh lifecycle.sh runner.sh lab; do
+  for f in lib.sh image.sh mirror.sh mirror.py pace.sh network.sh uplink.sh power.sh disk.sh host.sh lifecycle.sh runner.sh lab; do
     cmp -s "$HERE/$f" "$LABDIR/bin/$f" || write_file "$LABDIR/bin/$f" 755 <"$HERE/$f"
   done
 }

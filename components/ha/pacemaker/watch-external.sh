@@ -6,6 +6,8 @@ set -u
 attribute=$1 interface=$2 milliseconds=$3 told=nothing
 shift 3
 tenths=$((5 * ${TIME_FACTOR:-1}))
+# Waiting for a pipe that stays empty needs no new process, as sleep would.
+exec {never}<> <(:)
 
 tell() {
   if timeout 10 attrd_updater --name "$attribute" "$@" 2>/dev/null; then
@@ -31,5 +33,5 @@ while :; do
   elif [[ $told != ok ]]; then
     tell --delete
   fi
-  sleep "$((tenths / 10)).$((tenths % 10))"
+  read -r -t "$((tenths / 10)).$((tenths % 10))" -u "$never"
 done

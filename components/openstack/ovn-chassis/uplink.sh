@@ -13,6 +13,8 @@ set -u
 reaction=$1 endpoint=$2 told=nothing
 shift 2
 declare -A misses
+# Waiting for a pipe that stays empty needs no new process, as sleep would.
+exec {never}<> <(:)
 
 react() {
   case $reaction in
@@ -34,5 +36,5 @@ while :; do
   [[ $lost == "$told" ]] || echo "without a link:${lost:- none}"
   # Every time while a link is lost, because a deployment undoes it.
   if [[ -n $lost || -n $told ]] && react; then told=$lost; fi
-  sleep "${TIME_FACTOR:-1}"
+  read -r -t "${TIME_FACTOR:-1}" -u "$never"
 done

@@ -14,6 +14,7 @@ import socketserver
 import sys
 import threading
 import time
+from concurrent import futures
 
 import pymysql
 from galera_writer import PROXY, Election
@@ -121,8 +122,12 @@ class Handler(socketserver.StreamRequestHandler):
 
 class Server(socketserver.ThreadingTCPServer):
     allow_reuse_address = True
-    daemon_threads = True
     request_queue_size = 64
+    # Its threads are used again.
+    pool = futures.ThreadPoolExecutor(256)
+
+    def process_request(self, request: object, client_address: object) -> None:
+        self.pool.submit(self.process_request_thread, request, client_address)
 
     def handle_error(self, request, client_address):
         # A client that left early is not worth a word.

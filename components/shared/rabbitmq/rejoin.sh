@@ -21,7 +21,7 @@ accepts() { timeout 2 bash -c ">/dev/tcp/$1/5671 || >/dev/tcp/$1/5672" 2>/dev/nu
 
 disk_is_full() {
   local free
-  free=$(df --output=avail --block-size=1M "${data%/*}" | tail -n 1) && ((free < least_mib)) || return 1
+  free=$(df --output=avail --block-size=1M "${data%/*}") && ((${free##*$'\n'} < least_mib)) || return 1
   # An empty file needs no room.
   touch "$was_full" || true
 }
