@@ -17,11 +17,17 @@
 # shellcheck source=units.sh
 . "${BASH_SOURCE[0]%/*}/units.sh"
 
+# read_params: all at once, because a script asks for dozens.
+read_params() {
+  declare -gA PARAMS=()
+  eval "$(jq -r 'to_entries[] | "PARAMS[\(.key | @sh)]=\([.value] | flatten | map("\(.)\n") | join("") | @sh)"' "$STEP_DIR/params.json")"
+}
+read_params
+
 # param KEY: a parameter of the step. Lists come one item a line.
 param() {
-  jq -r --arg key "$1" 'if has($key) then .[$key] | if type == "array" then .[] else . end else error end' \
-    "$STEP_DIR/params.json" 2>/dev/null ||
-    fail "parameter $1 is missing from the step's document"
+  [[ -v PARAMS[$1] ]] || fail "parameter $1 is missing from the step's document"
+  printf %s "${PARAMS[$1]}"
 }
 
 # secret_file NAME: path of a file that holds the secret. Only root can read it, and it is removed when the step ends.

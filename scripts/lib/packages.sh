@@ -4,13 +4,17 @@
 # packages_installed NAME...: installed, without recommended packages and without starting anything, and not older than the last
 # run of this step left them. Succeeds if any had to be installed.
 packages_installed() {
-  local missing=() older=() name found
+  local missing=() older=() name state version
+  local -A installed=() last=()
+  # Once for all, because dpkg reads its whole database each time. The first letter is the wanted state: a package may be on hold.
+  while IFS='|' read -r name state version; do
+    [[ $state != ?"i "* ]] || installed[$name]=$version
+  done < <(dpkg-query -W -f '${Package}|${db:Status-Abbrev}|${Version}\n' "$@" 2>/dev/null)
+  [[ ! -e $STEP_STATE/packages/$STEP_SERVICE ]] || while read -r name version; do last[$name]=$version; done <"$STEP_STATE/packages/$STEP_SERVICE"
   for name in "$@"; do
-    found=$(dpkg-query -W -f '${db:Status-Abbrev}' "$name" 2>/dev/null) || true
-    # The first letter is the wanted state: an operator may have put the package on hold.
-    if [[ $found != ?"i "* ]]; then
+    if [[ ! -v installed[$name] ]]; then
       missing+=("$name")
-    elif is_downgraded "$name"; then
+    elif [[ ${installed[$name]} != "${last[$name]-}" ]] && is_downgraded "$name"; then
       older+=("$name")
     fi
   done

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { readScript } from "../../components/core/step";
+import { readScript } from "../../components/core/document";
 import { room as emptyRoom, type Room, step } from "./support/runner";
 
 // The scripts that make others forget a host, and that drain one, through the runner. RabbitMQ, OVN, Nova and systemd are doubles:
@@ -898,9 +898,10 @@ test("Pacemaker hears when the external network is silent, has no link, and answ
   r.program("attrd_updater", `echo "\${4-$3}" >>${calls}; (($(wc -l <${calls}) != 5))`);
   const script = `${r.usePrograms}
     exec 3<${rounds}
-    sleep() { read -r link status <&3 || exit 0; echo "$link" >${r.at("host/carrier")}; }
+    next_round() { builtin read -r link status <&3 || exit 0; echo "$link" >${r.at("host/carrier")}; }
+    read() { if [[ $2 == -t ]]; then next_round; else builtin read "$@"; fi; }
     fping() { return "$status"; }
-    sleep
+    next_round
     ${readScript("pacemaker/watch-external.sh").replace("/sys/class/net/$interface", r.at("host"))}`;
   const log = execFileSync("bash", ["-c", script, "watch", "cut", "eth0", "500", "10.0.3.1"]);
   t.is(r.read("host/calls"), "--delete\nno-answer\nno-answer\nno-link\n--delete\n--delete\n");

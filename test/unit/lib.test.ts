@@ -933,7 +933,7 @@ serial("missing packages are seen in a check, and nothing is installed", async (
   const r = serviceManager(room(t));
   r.program(
     "dpkg-query",
-    'case ${*: -1} in old) printf "rc " ;; here) printf "ii " ;; *) exit 1 ;; esac',
+    'for name in "${@:4}"; do case $name in old) echo "old|rc |1" ;; here) echo "here|ii |1" ;; *) exit 1 ;; esac; done',
   );
   r.program("apt-get", `touch ${r.at("host/apt")}`);
   const script = fs.readFileSync(path.join(LIBRARY, "install-packages.sh"), "utf8");
@@ -950,7 +950,7 @@ serial(
   "units that are not to start by themselves are disabled, and masked ones masked",
   async (t) => {
     const r = serviceManager(room(t));
-    r.program("dpkg-query", 'printf "ii "');
+    r.program("dpkg-query", 'echo "here|ii |1"');
     r.program("readlink", `[[ -e ${r.at("units")}/masked ]] && echo /dev/null`);
     r.write("units/on.service.enabled", "");
     const script = fs.readFileSync(path.join(LIBRARY, "install-packages.sh"), "utf8");
@@ -978,10 +978,10 @@ function packages(r: Room): Room {
     `format=$3
 shift 3
 for name in "$@"; do
-  [[ -e ${r.at("installed")}/$name ]] || exit 1
+  [[ -e ${r.at("installed")}/$name ]] || continue
   version=$(<${r.at("installed")}/$name)
   case $format in
-  *Status*) printf 'ii %s' "$version" ;;
+  *Status*) echo "$name|ii |$version" ;;
   *Package*) echo "$name $version" ;;
   *) printf %s "$version" ;;
   esac

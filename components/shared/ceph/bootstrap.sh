@@ -40,14 +40,8 @@ pool() {
   ceph osd pool application enable "$name" "$2" >/dev/null
 }
 
-# user_is NAME: with the planned key and capabilities.
-user_is() {
-  local wanted
-  wanted=$(ceph-authtool --name "client.$1" --print-key /etc/ceph/ceph.mon.keyring)
-  [[ $(ceph auth print-key "client.$1" 2>/dev/null) == "$wanted" ]] &&
-    diff <(ceph auth get "client.$1" 2>/dev/null | sed -n 's/^[[:space:]]*\(caps .*\)/\1/p' | sort) \
-      <(sed -n "/^\[client.$1\]/,/^\$/s/^\(caps .*\)/\1/p" /etc/ceph/ceph.mon.keyring | sort) >/dev/null
-}
+# entry_of NAME: the key and the capabilities that the keyring on standard input has for the user.
+entry_of() { awk -v head="[client.$1]" '/^\[/ { own = $0 == head } own && $1 ~ /^(key|caps)$/ { $1 = $1; print }' | sort; }
 
 # An empty monitor must never found a cluster over the OSDs of an earlier one.
 new_monitor() {
@@ -91,19 +85,28 @@ if [[ $(ceph osd get-require-min-compat-client) != mimic ]]; then
   # Older clients cannot delete an image while servers use clones of it.
   change "clients from mimic on" ceph osd set-require-min-compat-client mimic
 fi
+# Each call of ceph starts Python, so the list is read again only after a change.
+read_pools() { listed=$(ceph osd pool ls detail --format json); }
+# pool_has NAME FIELD: prints nothing if there is no such pool.
+pool_has() { jq -r --arg name "$1" ".[] | select(.pool_name == \$name) | . + .options | $2" <<<"$listed"; }
+# change_pool TEXT COMMAND...
+change_pool() {
+  change "$@"
+  checking || read_pools
+}
+read_pools
 mapfile -t pools < <(param pools)
 for name in "${pools[@]}"; do
-  present=$(ceph osd pool ls detail --format json | jq -c --arg name "$name" '.[] | select(.pool_name == $name)')
   read -r use least <<<"$(param service_pools | awk -v name="$name" '$1 == name { print $2, $3 }')"
   least=${least:-$(param pg_num_min)}
-  [[ -n $present && $(jq '.application_metadata != {}' <<<"$present") == true ]] || change "pool $name" pool "$name" "${use:-rbd}" "$least"
+  [[ $(pool_has "$name" '.application_metadata != {}') == true ]] || change_pool "pool $name" pool "$name" "${use:-rbd}" "$least"
   # Ceph refuses a minimum above the present number.
-  groups=$(ceph osd pool get "$name" pg_num 2>/dev/null | cut -d' ' -f2) || groups=
-  ((${groups:-0} >= least)) || change "pg_num of pool $name" ceph osd pool set "$name" pg_num "$least"
-  for setting in "size: $(param size)" "min_size: $(param min_size)" "pg_num_min: $least"; do
-    option=${setting%:*}
-    [[ $(ceph osd pool get "$name" "$option" 2>/dev/null) == "$setting" ]] ||
-      change "$option of pool $name" ceph osd pool set "$name" "$option" "${setting#* }"
+  groups=$(pool_has "$name" .pg_num)
+  ((${groups:-0} >= least)) || change_pool "pg_num of pool $name" ceph osd pool set "$name" pg_num "$least"
+  for setting in "size $(param size)" "min_size $(param min_size)" "pg_num_min $least"; do
+    option=${setting% *}
+    [[ $(pool_has "$name" ".$option") == "${setting#* }" ]] ||
+      change_pool "$option of pool $name" ceph osd pool set "$name" "$option" "${setting#* }"
   done
 done
 if [[ $(param leader) == "$STEP_HOST" ]]; then
@@ -116,6 +119,8 @@ fi
 ! ceph mgr module ls --format json | jq -e '.enabled_modules | index("restful")' >/dev/null ||
   change "module restful off" ceph mgr module disable restful
 mapfile -t users < <(param users)
+ceph auth export >"$STEP_DIR/keyring" 2>/dev/null || fail "expected Ceph to list its users, got no answer. Fix: see \`ceph -s\`"
 for user in "${users[@]}"; do
-  user_is "$user" || change "user $user" ceph auth import -i <(sed -n "/^\[client.$user\]/,/^\$/p" /etc/ceph/ceph.mon.keyring)
+  [[ $(entry_of "$user" <"$STEP_DIR/keyring") == "$(entry_of "$user" </etc/ceph/ceph.mon.keyring)" ]] ||
+    change "user $user" ceph auth import -i <(sed -n "/^\[client.$user\]/,/^\$/p" /etc/ceph/ceph.mon.keyring)
 done

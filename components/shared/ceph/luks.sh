@@ -47,4 +47,5 @@ for device in $(param disks_here) $(param osds | awk '$3 != "-" { print $3 }'); 
   jq --arg outer "$device" --arg inner "/dev/mapper/osd-$uuid" \
     '(.disks_here[], .osds[]) |= (split(" ") | map(if . == $outer then $inner else . end) | join(" "))' "$STEP_DIR/params.json" >"$STEP_DIR/inner"
   mv "$STEP_DIR/inner" "$STEP_DIR/params.json"
+  read_params
 done

@@ -28,9 +28,14 @@ verify() {
       return 1
     }
   fi
-  up=$(timeout 20 ceph --format json osd tree 2>/dev/null </dev/null | jq -r --arg host "$STEP_HOST" '
+  # If the cluster has exactly the planned OSDs and all are up, so are this host's. Each call of ceph starts Python.
+  if [[ $(param state) != drained && $(jq -r '.osdmap | "\(.num_osds) \(.num_up_osds)"' <<<"$state") == "$(param disks) $(param disks)" ]]; then
+    up=up
+  else
+    up=$(timeout 20 ceph --format json osd tree 2>/dev/null </dev/null | jq -r --arg host "$STEP_HOST" '
     (.nodes[] | select(.type == "host" and .name == $host) | .children) as $own
     | [.nodes[] | select(.id as $id | $own | index($id)) | .status] | unique | join(",")') || up=unknown
+  fi
   if [[ $(param state) == drained ]]; then
     [[ -z $up ]] || {
       echo "Ceph: $STEP_HOST is drained, but has OSDs that are $up"

@@ -54,7 +54,16 @@ while IFS=$'\t' read -r vhost policy; do
 done < <(policies)
 
 # Queues that were created while this node was not in the cluster have no copy here.
-if [[ $(jq '.queues | length' "$definitions" 2>/dev/null) != 0 ]]; then
+# The node itself says so in a moment, and rabbitmqctl needs seconds for each vhost.
+has_all_queues() {
+  [[ $(
+    in_node 2>/dev/null <<'ERLANG'
+Members = [Nodes || Queue <- rabbit_amqqueue:list(), #{nodes := Nodes} <- [amqqueue:get_type_state(Queue)]],
+io:put_chars(atom_to_list(Members =/= [] andalso lists:all(fun(Nodes) -> lists:member(node(), Nodes) end, Members))).
+ERLANG
+  ) == true ]]
+}
+if [[ $(jq '.queues | length' "$definitions" 2>/dev/null) != 0 ]] && ! has_all_queues; then
   missing=$(rejoin missing 2>/dev/null) || missing=
   [[ -z $missing ]] ||
     change "copies of $(wc -l <<<"$missing") queues" wait_for "$START_SECONDS" "a copy of every queue on $STEP_HOST" rejoin copy
