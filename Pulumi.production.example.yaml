@@ -165,12 +165,10 @@ config:
       nics:
         management: {name: bond0.110, mac: "02:00:00:00:18:01", bond: [eno1, eno2]}
 
-  # For controllers with 64 GB of memory or more; the defaults fit small ones.
-  openstack-ha:galera: {bufferPoolMiB: 8192, maxConnections: 4000}
-  openstack-ha:rabbitmq: {memoryHighWatermarkMiB: 4096}
-  openstack-ha:memcached: {memoryMiB: 1024}
+  # Of each controller. Workers and caches follow from it (docs/sizing.md).
+  openstack-ha:controllerSize: {cpus: 24, memoryGiB: 64}
+  # An option wins over that.
   openstack-ha:keystone: {processes: 8}
-  openstack-ha:workers: {apiProcesses: 6, rpc: 4}
   openstack-ha:ceph: {failureDomain: rack, placementGroups: 64, osdMemoryMiB: 4096}
   # Name servers that servers (VMs) get by DHCP.
   openstack-ha:neutron: {nameservers: [203.0.113.2, 203.0.113.3]}

@@ -24,6 +24,7 @@ import { isMap, valueAt } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
 import { withFewerCopies } from "./availability";
+import { withControllerSize } from "./controller-size";
 import { DEFAULT_ZONE } from "./groups";
 import {
   byNetwork,
@@ -67,7 +68,7 @@ export function resolveSource(
     );
   }
   const { current, former, issues } = splitFormer(given);
-  const raw = withFewerCopies(withLabDefaults(current));
+  const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
   const result = configSchema.safeParse(raw, { reportInput: true });
   issues.unshift(...(result.error?.issues ?? []));
   const rules = checkSemantics({ ...soundParts(raw), former, texts });

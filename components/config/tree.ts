@@ -71,3 +71,14 @@ export function withoutLiterals(tree: unknown): unknown {
     Object.entries(tree).map(([key, each]) => [key, withoutLiterals(each)]),
   );
 }
+
+/** @param defaults By `BLOCK.OPTION`. A block with a mistake stays as it is. */
+export function withDefaults(options: Options, defaults: Options): Options {
+  const filled = { ...options };
+  for (const [option, value] of Object.entries(defaults)) {
+    const [block, name] = option.split(".") as [string, string];
+    const given = filled[block] ?? {};
+    if (isMap(given) && given[name] === undefined) filled[block] = { ...given, [name]: value };
+  }
+  return filled;
+}

@@ -24,6 +24,8 @@ section has
 ! systemd-detect-virt --quiet --container || echo container
 section processors
 nproc
+section memory
+awk '/^MemTotal:/ { print $2 }' /proc/meminfo
 section bmc
 # Makers use different channels.
 for channel in 1 2 3 8; do timeout 10 ipmitool lan print "$channel" 2>/dev/null </dev/null; done

@@ -32,6 +32,7 @@ export interface Machine {
   /** Of kvm, openvswitch and container. */
   readonly has: readonly string[];
   readonly processors: number;
+  readonly memoryGiB: number;
   readonly bmc: string | undefined;
   /** `use` is empty for an empty disk. */
   readonly disks: readonly {
@@ -109,6 +110,7 @@ export function parseMachine(text: string): Machine {
     gateway: / via ([\d.]+)/.exec(rows("routes").join())?.[1],
     has: rows("has"),
     processors: Number(rows("processors")[0]),
+    memoryGiB: Math.round(Number(rows("memory")[0]) / 2 ** 20),
     bmc: /^IP Address +: ([1-9][\d.]+)/m.exec(rows("bmc").join("\n"))?.[1],
     disks: disks(rows("disks")),
   };

@@ -5,6 +5,7 @@ import {
   parseCidr,
   upperHalf,
 } from "../../../components/config/network";
+import { isLarge, leastShare } from "../../../components/config/controller-size";
 import { contains } from "../../../components/config/spans";
 import { LEAST_DISK_GIB } from "../../../components/guards/precheck/judge";
 import type { Draft } from "./draft";
@@ -73,6 +74,7 @@ export function propose(
     draft,
     machines.filter((_, i) => roles[i]!.includes("compute")),
   );
+  proposeSize(draft, machines, roles);
 
   draft.set(
     "hosts",
@@ -221,6 +223,22 @@ function proposeLimits(draft: Draft, computes: readonly Machine[]): void {
     draft.set("nova.reservedHostCpus", 0, "A host has too few processors to keep some for itself.");
   if (lacks("openvswitch"))
     draft.set("neutron.datapath", "userspace", "A host's kernel has no Open vSwitch.");
+}
+
+function proposeSize(
+  draft: Draft,
+  machines: readonly Machine[],
+  roles: readonly (readonly Role[])[],
+): void {
+  const size = leastShare(
+    machines.map(({ memoryGiB, processors }, i) => ({
+      cpus: processors,
+      memoryGiB,
+      roles: roles[i]!,
+    })),
+  );
+  if (isLarge(size))
+    draft.set("controllerSize", size, "Workers and caches follow from it (docs/sizing.md).");
 }
 
 function proposeDisks(draft: Draft, option: string, machine: Machine): void {

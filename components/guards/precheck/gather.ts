@@ -3,7 +3,7 @@ import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { asRoot } from "../../core/document";
-import { scriptFile } from "../../core/step";
+import { scriptFile } from "../../core/document";
 import { portsNeeded } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
 import { type Bmc, type Cloud, type HostConfig, networkNames } from "../../config";

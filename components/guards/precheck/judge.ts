@@ -18,6 +18,7 @@ import {
 import { judgeHardware } from "./hardware";
 import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
+import { judgeSize } from "./size";
 import { judgeOperators, judgeProviders } from "./providers";
 import { reserved } from "../../openstack/nova-compute/reserve";
 import { packagesNeeded } from "./packages";
@@ -117,7 +118,7 @@ export function judge(
   }
   judgeIdentity(known);
   judgeClocks(known);
-  findings.push(...judgeProcessors(cloud, facts, keyOf));
+  findings.push(...judgeProcessors(cloud, facts, keyOf), ...judgeSize(cloud, known, keyOf));
   judgeAddresses(cloud, known);
   judgePaths(cloud, known, on);
   judgeBmcs(cloud, facts, known, on);
