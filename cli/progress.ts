@@ -2,12 +2,17 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import * as readline from "node:readline";
 import { isDeepStrictEqual } from "node:util";
-import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
-import { hostIn, nameOf } from "../plan/plan";
+import type { EngineEvent, OpType, StepEventStateMetadata } from "@pulumi/pulumi/automation";
+import { unbundled } from "../plan/bundles";
+import { hostIn, nameOf, type PlanStep, type ResourceState } from "../plan/plan";
+import { isBundle } from "../components/core/bundle";
+import { isLibrary } from "../components/core/shared";
+import { CLOUD } from "../components/core/state";
+import { remember } from "../components/config/once";
 import { plural } from "../components/core/text";
 import { forThisStack } from "./program";
 import { cloudFolder } from "../components/core/paths";
-import { PHASE, isRefusal, interrupted } from "../components/guards/messages";
+import { PHASE, isRefusal, interrupted, STOPS } from "../components/guards/messages";
 
 const SYMBOLS: Partial<Record<OpType, string>> = {
   create: "+",
@@ -42,8 +47,8 @@ interface Host {
  */
 export class Progress {
   readonly logFile: string;
-  /** What a preview would change: names of resources with the operation. */
-  readonly changes = new Map<string, OpType>();
+  /** What a preview has found. */
+  private readonly found: PlanStep[] = [];
   /** Whether the deployment has begun to create or replace something. */
   creates = false;
   /** After Ctrl-C each running step reports an error. The log has those. */
@@ -100,9 +105,21 @@ export class Progress {
     this.stream.write(`${forThisStack(text)}\n`);
   }
 
-  /** Whether the preview found anything to do. */
+  /** What a preview would change: names of steps and resources with the operation. */
+  get changes(): ReadonlyMap<string, OpType> {
+    const { steps } = unbundled({ steps: this.found });
+    return new Map(
+      steps.filter(({ op }) => op in SYMBOLS).map(({ op, urn }) => [nameOf(urn), op as OpType]),
+    );
+  }
+
+  /** Whether the preview or the update found anything to do. */
   get findsChanges(): boolean {
-    return this.changes.size > 0 || this.outputsChange;
+    return (
+      this.found.some(({ op }) => op !== "same") ||
+      this.hosts.some(({ done }) => done > 0) ||
+      this.outputsChange
+    );
   }
 
   private readonly write = (text: string | Buffer): void => {
@@ -126,9 +143,16 @@ export class Progress {
     if (said?.severity === "info" && !said.urn) this.note(plain(said.message));
     if (begun) {
       const { new: after, old: before, op, urn } = begun.metadata;
+      const isChange = op in SYMBOLS && (after ?? before)?.custom;
+      if (begun.planning && (isChange || hasTexts(begun.metadata)))
+        this.found.push({
+          op: isChange ? op : "same",
+          urn,
+          ...(before && { oldState: stateOf(before) }),
+          ...(after && { newState: stateOf(after) }),
+        });
       // A component is nothing but what it consists of.
       if (!(after ?? before)?.custom) return;
-      if (begun.planning && op in SYMBOLS) this.changes.set(nameOf(urn), op);
       if (!WORK.includes(op)) return;
       if (begun.planning) this.hostOf(urn).planned++;
       else this.hostOf(urn).running.set(nameOf(urn), Date.now());
@@ -166,6 +190,7 @@ export class Progress {
     const said = plain(markedUp)
       // What a step itself says comes after this.
       .replace(/^Process exited with status \d+: running ".*":\n/, "")
+      .replace(`exit status 1: running "${STOPS}":\n`, "")
       .trim();
     const text = `${severity}: ${said}`;
     if (
@@ -214,6 +239,15 @@ export class Progress {
   }
 }
 
+const hasTexts = (each: Pick<ResourceState, "type" | "urn">): boolean =>
+  each.type === CLOUD || isLibrary(each);
+
+/** Without the texts that no bundle needs. */
+function stateOf({ inputs, outputs, type, urn }: StepEventStateMetadata): ResourceState {
+  const isNeeded = isBundle({ inputs }) || hasTexts({ type, urn });
+  return { type, urn, ...(isNeeded && { inputs }), ...(type === CLOUD && { outputs }) };
+}
+
 function plain(markedUp: string): string {
   return markedUp.replace(/<\{%[^%]*%\}>/g, "").trimEnd();
 }
@@ -245,7 +279,7 @@ export function changeLines(
   for (const [name, op] of changes) {
     const host = hostIn(name, hosts) ?? "";
     const what = `${SYMBOLS[op]} ${host ? name.slice(0, -host.length - 1) : name}`;
-    lines.set(what, [...(lines.get(what) ?? []), host]);
+    remember(lines, what, () => []).push(host);
   }
   return [...lines].map(([what, on]) => `  ${what}  ${on.sort().join(" ")}`.trimEnd());
 }

@@ -47,7 +47,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 
   /** @param args Default: the options of the stack file. */
   constructor(name: string, args?: OpenStackCloudArgs, opts: pulumi.ComponentResourceOptions = {}) {
-    const { cloud, state, guards } = prepare(args);
+    const { cloud, state, journal, guards } = prepare(args);
     // Every resource waits for its parent, so nothing reaches the engine until the guards have passed.
     let open!: (passed: Promise<void>) => void;
     const gate = new Promise<void>((resolve) => (open = resolve));
@@ -63,10 +63,9 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     // Until version 0.4, these components were directly below the stack.
     const inCloud = { parent: this, aliases: [{ parent: pulumi.rootStackResource }] };
     const secrets = new Secrets(cloud);
-    const journal = new Journal(state);
     const context = { cloud, secrets, journal, inCloud, hosts: hosts(cloud, secrets, inCloud) };
     const releases = nextHistory(cloud, deployedHistory(state, journal));
-    this.#deployed = new Deployment(context, releases).all();
+    this.#deployed = new Deployment(context, releases, guards?.batches).all();
     this.#login = adminLogin(context);
 
     this.configuration = cloud;
@@ -83,7 +82,14 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     this.dashboardUrl = pulumi.output(hasCompute(cloud) ? dashboardUrl(cloud) : undefined);
     this.adminPassword = this.outputs.adminPassword;
     // None of these may wait for a step: the journal has to be in the state before the first one.
-    this.registerOutputs({ ...planned, configuration: cloud, journal: journal.entries, releases });
+    const earlierTexts = [...(state.texts ?? [])].flatMap(([name, text]) =>
+      this.#deployed.texts.has(name) ? [] : text,
+    );
+    this.registerOutputs({
+      ...planned,
+      ...{ configuration: cloud, journal: journal.entries, releases },
+      ...(earlierTexts.length > 0 && { earlierTexts }),
+    });
 
     open(
       this.#guard(guards, journal, planned).catch((error: unknown) => {
@@ -117,18 +123,18 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 
   /** Ends when the steps may begin. */
   async #guard(guards: Guards | undefined, journal: Journal, planned: CloudOutputs): Promise<void> {
-    const { content, steps } = this.#deployed;
-    guards?.checkRules(steps);
+    const { commands, content, steps, texts } = this.#deployed;
+    guards?.checkPlan(steps.map(({ document }) => document));
     if (!guards || pulumi.runtime.isDryRun()) return;
     whenInterrupted(interrupted("pulumi up"));
     const values = await new Promise<pulumi.Unwrap<CloudOutputs>>((resolve) =>
       pulumi.output(planned).apply(resolve),
     );
-    await guards.beforeSteps(values);
+    await guards.beforeSteps(values, texts.size > 0);
     // The output of a step that failed or was left out is unknown, and then this doesn't run.
     pulumi
       .all([
-        ...steps.map(({ stdout }) => stdout),
+        ...commands.map(({ stdout }) => stdout),
         ...(content?.ids ?? []),
         ...Object.values(this.networkIds),
       ])
@@ -137,7 +143,12 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 }
 
 /** Reads the configuration and the state, and refuses what follows from these two alone. */
-function prepare(args?: OpenStackCloudArgs): { cloud: Cloud; state: State; guards?: Guards } {
+function prepare(args?: OpenStackCloudArgs): {
+  cloud: Cloud;
+  state: State;
+  journal: Journal;
+  guards?: Guards;
+} {
   try {
     const run = pulumi.runtime.getMonitor() ?? {};
     if (declared.has(run))
@@ -148,10 +159,11 @@ function prepare(args?: OpenStackCloudArgs): { cloud: Cloud; state: State; guard
     const cloud = loadCloud(args);
     useTimeFactor(cloud);
     const state = currentState();
-    if (!hasEngine()) return { cloud, state };
-    const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state);
+    const journal = new Journal(state);
+    if (!hasEngine()) return { cloud, state, journal };
+    const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state, journal);
     guards.checkChange();
-    return { cloud, state, guards };
+    return { cloud, state, journal, guards };
   } catch (error) {
     throw forOperator(error);
   }

@@ -72,11 +72,17 @@ function runningBefore(plan: Plan, service: string): Set<string> {
   const states = new Map(plan.steps.map(({ newState, urn }) => [urn, newState]));
   const found = new Set<string>();
   const seen = new Set<string>();
+  const { needs = [], stages } = SERVICES.find(({ name }) => name === service)!;
+  const awaited = Object.values(stages).flatMap(({ afterAll = [] }) => afterAll);
+  const named: readonly string[] = [...needs, ...awaited.map((each) => each.split(".")[0]!)];
   const visit = (state: ResourceState | undefined): void => {
     for (const urn of state?.dependencies ?? []) {
       if (seen.has(urn)) continue;
-      seen.add(urn);
       const step = documentOf(states.get(urn))?.step;
+      // A bundle's steps wait together, whether they need to or not.
+      if ((state?.bundle ?? states.get(urn)?.bundle) && !named.includes(step?.service ?? ""))
+        continue;
+      seen.add(urn);
       if (step === undefined) visit(states.get(urn));
       else if (step.service !== service && !["install", "configure"].includes(step.stage)) {
         found.add(step.service);
@@ -103,10 +109,10 @@ function ports(cloud: Cloud, entry: Service): string[] {
   return [...own, ...offered];
 }
 
-function impactsOf({ impacts }: Service): string[] {
+function impactsOf({ impacts, mode }: Service): string[] {
   return impacts.map(
     ({ apiCallsMayFail, files, how, notice, turns, what }) =>
-      `${files.join(", ")}\n      ${how} ${what}, ${turns ? "one host after the other" : "on all hosts at once"}; who notices: ${notice}; ${apiCallsMayFail ? "API calls can fail" : "no API call fails"}`,
+      `${files.join(", ")}\n      ${how} ${what}, ${turns ? "one host after the other" : mode === "per host" ? "in batches" : "on all hosts at once"}; who notices: ${notice}; ${apiCallsMayFail ? "API calls can fail" : "no API call fails"}`,
   );
 }
 
@@ -154,6 +160,7 @@ function explainResource({ plan }: Subject, { newState, urn }: PlanStep): string
       ...(document ? stepSections(document, entry) : { "part of": nameOf(newState?.parent ?? "") }),
       "waits for": list(dependencies),
       "waited for by": `${list(users)}${later > users.length ? `; ${later} in all, with those that wait for these` : ""}`,
+      "runs in": newState?.bundle ? nameOf(newState.bundle) : [],
       "deleted with": newState?.deletedWith ? nameOf(newState.deletedWith) : [],
     },
   );

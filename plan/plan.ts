@@ -35,6 +35,9 @@ export const BLINDED = "[secret]";
 /** Operations that change nothing. Any other one counts as a change, also one that Pulumi adds later. */
 export const QUIET: ReadonlySet<string> = new Set(["same", "read", "refresh"]);
 
+/** The engine's steps before and after a `replace`. */
+export const REPLACING: ReadonlySet<string> = new Set(["create-replacement", "delete-replaced"]);
+
 /** @throws Error if the text is no plan. */
 export function parsePlan(text: string): Plan {
   const plan = read(text);

@@ -1,7 +1,9 @@
 import { PolicyPack, type PolicyResource } from "@pulumi/policy";
 import { documentOf } from "../plan/plan";
 import { type Judged, RULES, violations, lacking } from "../components/guards/rules";
-import { CLOUD } from "../components/core/state";
+import { CLOUD, withoutBundles } from "../components/core/state";
+import { RUNNER, withoutSudo } from "../components/core/document";
+import { SHARED } from "../components/core/shared";
 import { hasOwnPassphrase } from "../components/guards/machine";
 import type { Cloud } from "../components/config";
 
@@ -22,10 +24,18 @@ function judged(resources: readonly PolicyResource[]): Judged {
   const cloud = resources.find(({ type }) => type === CLOUD)?.props.configuration as
     Cloud | undefined;
   if (!cloud) throw lacking("the cloud's configuration");
+  // Pulumi throws for an unknown value, so only the input of a step or of the shared texts is read.
+  const states = resources
+    .filter(({ name, props }) => name === SHARED || withoutSudo(props.create) === RUNNER)
+    .map(({ props, type, urn }) => ({
+      type,
+      urn,
+      inputs: { create: props.create as unknown, stdin: props.stdin as unknown },
+    }));
   return {
     lab: cloud.backend === "lab",
     hosts: cloud.hosts,
-    documents: resources.flatMap(({ props }) => documentOf({ inputs: props }) ?? []),
+    documents: withoutBundles(states).flatMap((each) => documentOf(each) ?? []),
     ownPassphrase: hasOwnPassphrase(cloud.stack),
   };
 }

@@ -78,12 +78,12 @@ export function reasonsTable(services: readonly Service[]): string {
 export function restartsTable(services: readonly Service[]): string {
   return table(
     ["Service", "Changed file", "Effect", "Hosts", "Who notices", "API calls can fail"],
-    services.flatMap(({ name, impacts }) =>
+    services.flatMap(({ name, impacts, mode }) =>
       impacts.map((each) => [
         `**${name}**`,
         each.files.map((file) => `\`${file}\``).join("<br>"),
         `${each.how} ${each.what}`,
-        each.turns ? "one at a time" : "all at once",
+        each.turns ? "one at a time" : mode === "per host" ? "in batches" : "all at once",
         each.notice,
         each.apiCallsMayFail ? "yes" : "no",
       ]),

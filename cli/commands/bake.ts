@@ -1,5 +1,5 @@
 import { imageSpecs } from "../../components/hosts/lab";
-import { sortedJson } from "../../components/core/step";
+import { sortedJson } from "../../components/core/document";
 import { Secrets } from "../../components/secrets";
 import { execute } from "../../components/core/process";
 import { stackCloud } from "../project/stack";

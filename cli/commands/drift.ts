@@ -40,7 +40,7 @@ export async function run(
   await previewPlan(stack, state, plan);
   console.error(`${toText(scan)}\n\n${planText(plan)}`);
   if (!yes && !(await ask("Repair? [y/N]", /^y(es)?$/i))) return exitCode(scan);
-  await applyPlan(stack, plan);
+  await applyPlan(stackCloud(stack), plan);
   return show(await settledScan(stack, cloud), json);
 }
 

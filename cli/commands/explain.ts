@@ -1,3 +1,4 @@
+import { unbundled } from "../../plan/bundles";
 import { explain } from "../../plan/explain";
 import { readPlan } from "../project/plan-file";
 import { planned } from "../project/room";
@@ -12,5 +13,5 @@ export async function run(
 ): Promise<void> {
   const plan =
     options.plan === undefined ? (await planned(ROOT, stack)).plan : await readPlan(options.plan);
-  process.stdout.write(explain({ cloud: stackCloud(stack), plan }, name));
+  process.stdout.write(explain({ cloud: stackCloud(stack), plan: unbundled(plan) }, name));
 }

@@ -26,7 +26,7 @@ export async function run(
   flags: readonly string[] = [],
 ): Promise<number> {
   const cloud = stackCloud(name);
-  const { known, pending } = await openStack(name);
+  const { known, pending, resources } = await openStack(name);
   checkCertificate(cloud);
   announce(cloud);
   ensureSeed(name, known);
@@ -47,9 +47,14 @@ export async function run(
   );
 
   const asks = cloud.backend !== "lab" && !options.yes;
-  // The preview counts the steps for the progress view. It doesn't know all flags of `up`.
-  // At the end of an update, a policy pack comes too late.
-  if (asks || flags.length === 0 || flags.some((flag) => flag.startsWith("--policy-pack"))) {
+  // The guards run in the update itself. For a new cloud, a preview counts the steps for the progress view. At the end of an update, a
+  // policy pack comes too late.
+  const previews =
+    asks ||
+    (known.length === 0 && flags.length === 0) ||
+    flags.some((flag) => flag.startsWith("--policy-pack"));
+  if (previews) {
+    // It doesn't know all flags of `up`.
     const shared = flags.filter((flag) => !/^(-f|--skip-preview|--continue-on-error)\b/.test(flag));
     progress.begin("preview");
     await operate(progress, ["preview", ...(asks ? ["--diff"] : []), ...shared], env);
@@ -60,8 +65,13 @@ export async function run(
     const question = `${plural(progress.changes.size, "change")} to ${name}, details in ${progress.logFile}. Apply? [y/N]`;
     if (!(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
   }
-  // If a host is down, the others are changed. But a host that leaves stays until all steps have succeeded.
-  const goesOn = known.every((host) => hosts.includes(host.name));
+  // If a host is down, the others are changed. But a host that leaves stays until all steps have succeeded, and so do the resources of an
+  // earlier version that bundles replace.
+  const loose = new Set(resources.filter(({ bundle }) => !bundle).map(({ urn }) => nameOf(urn)));
+  const getsBundles = known.some(
+    ({ name: host, roles }) => !roles.includes("controller") && loose.has(`base-install-${host}`),
+  );
+  const goesOn = !getsBundles && known.every((host) => hosts.includes(host.name));
   await operate(
     progress,
     [
@@ -74,6 +84,7 @@ export async function run(
     ],
     env,
   );
+  if (!previews && !progress.findsChanges) progress.print("  nothing to change");
   if (pending.length > 0) forgetPending(name);
   // The program has saved it before Pulumi's last deletions.
   if (cloud.backup)

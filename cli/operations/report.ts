@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { violations, RULES } from "../../components/guards/rules";
+import { unbundled } from "../../plan/bundles";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
 import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
@@ -52,7 +53,7 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
       ],
     };
   const { backend, hosts } = stackCloud(stack);
-  const documents = plan.steps.flatMap(({ newState }) => documentOf(newState) ?? []);
+  const documents = unbundled(plan).steps.flatMap(({ newState }) => documentOf(newState) ?? []);
   // A report is often made on another machine than the operator's, with another passphrase.
   const rules = RULES.filter(({ name }) => name !== "passphrase-outside-the-lab");
   const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };

@@ -1,4 +1,3 @@
-import * as pulumi from "@pulumi/pulumi";
 import type { Cloud, CloudOptions, Names, SecretInputs, StackSecrets } from "./cloud";
 import { ConfigError, formatPath, type Mistake, setSecret, setSeed } from "./errors";
 import { ownOptions } from "./namespace";
@@ -15,6 +14,7 @@ import { decoded, respell } from "./spelling";
 import { emptyFile, readStackFile } from "./stack-file";
 import { isMap, Literal, type Options, pathsOf, valueAt } from "./tree";
 import { NAMESPACE, ROOT } from "../core/paths";
+import { sdk } from "../core/sdk";
 import { reportArguments } from "./arguments";
 
 /** The program's configuration, as Pulumi passes it. */
@@ -33,10 +33,10 @@ const warned = new Set<string>();
 export function loadCloud(args?: CloudOptions): Cloud {
   const names = currentNames();
   const { cloud, warnings } = resolveSource(loadSource(args), names);
-  if (!pulumi.runtime.isDryRun()) refuseMissingPasswords(names, cloud, loadStackSecrets().secrets);
+  if (!sdk().runtime.isDryRun()) refuseMissingPasswords(names, cloud, loadStackSecrets().secrets);
   for (const warning of warnings.filter((each) => !warned.has(each))) {
     warned.add(warning);
-    void pulumi.log.warn(warning);
+    void sdk().log.warn(warning);
   }
   return cloud;
 }
@@ -72,7 +72,7 @@ export function loadStackSecrets(): StackSecrets {
 export function loadSecretInputs(): SecretInputs {
   const names = currentNames();
   const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey } = loadStackSecrets();
-  if (seed === undefined && !pulumi.runtime.isDryRun()) {
+  if (seed === undefined && !sdk().runtime.isDryRun()) {
     throw new ConfigError(names, [
       {
         path: "seed",
@@ -82,29 +82,29 @@ export function loadSecretInputs(): SecretInputs {
     ]);
   }
   return {
-    seed: seed === undefined ? undefined : pulumi.secret(seed),
-    nextSeed: nextSeed === undefined ? undefined : pulumi.secret(nextSeed),
+    seed: seed === undefined ? undefined : sdk().secret(seed),
+    nextSeed: nextSeed === undefined ? undefined : sdk().secret(nextSeed),
     overrides: Object.fromEntries(
       Object.entries({
         ...secrets,
         ...(sshPrivateKey === undefined ? {} : { "ssh-deployer": sshPrivateKey }),
         ...(tlsPrivateKey === undefined ? {} : { "tls-public": tlsPrivateKey }),
-      }).map(([name, value]) => [name, pulumi.secret(value)]),
+      }).map(([name, value]) => [name, sdk().secret(value)]),
     ),
   };
 }
 
 function currentNames(): Names {
-  return { project: NAMESPACE, stack: pulumi.getStack() };
+  return { project: NAMESPACE, stack: sdk().getStack() };
 }
 
 /** Not by `pulumi.Config`, which cannot list its keys: a misspelt option would go unseen. */
 function passedOptions(read: (text: string, key: string) => unknown = decoded): Options {
-  const all = Object.entries(pulumi.runtime.allConfig()).map(
+  const all = Object.entries(sdk().runtime.allConfig()).map(
     ([key, text]) => [key, read(text, key)] as const,
   );
   return ownOptions(Object.fromEntries(all), currentNames(), {
-    project: pulumi.getProject(),
+    project: sdk().getProject(),
     inCode,
   });
 }
@@ -140,7 +140,7 @@ function isPartOf(written: unknown, passed: unknown): boolean {
 
 function checkArguments(names: Names, args: Options, ofStack: Options): void {
   const isLate = (value: unknown): boolean =>
-    pulumi.Output.isInstance(value) || value instanceof Promise;
+    sdk().Output.isInstance(value) || value instanceof Promise;
   const place = "the cloud's arguments";
   const late = pathsOf(isLate(args) ? args : withoutSecretOptions(args), isLate);
   const secrets = Object.keys(args).filter(
@@ -170,7 +170,7 @@ function checkArguments(names: Names, args: Options, ofStack: Options): void {
 
 /** The SDK knows which keys were encrypted, but does not declare it. */
 function isStoredAsSecret(key: string): boolean {
-  const { isConfigSecret } = pulumi.runtime as unknown as {
+  const { isConfigSecret } = sdk().runtime as unknown as {
     isConfigSecret: typeof isStoredAsSecret;
   };
   return isConfigSecret(key);

@@ -3,6 +3,7 @@ import { content } from "./content";
 import { inTheLab } from "./lab-defaults";
 import { optionalServices, SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
 import { FORMER_OPTIONS } from "./former";
+import { controllerSize } from "./controller-size";
 import {
   address,
   addressOrName,
@@ -495,6 +496,14 @@ const timeouts = z
   })
   .describe("Time limits that have no option of their own.");
 
+const batches = z
+  .strictObject({
+    percent: integer(1, 100, 20).describe(
+      "Share of the hosts that change at once, after one compute host has passed its checks. Controllers and Ceph's daemons always restart one at a time. Default 20.",
+    ),
+  })
+  .describe("How a change reaches the hosts that are no controllers.");
+
 const firewall = z
   .strictObject({
     operators: z
@@ -630,7 +639,9 @@ export const configSchema = z.strictObject({
   inventory: inventory.prefault({}),
   libvirt: libvirt.prefault({}),
   ...serviceBlocks,
+  controllerSize: controllerSize.optional(),
   workers: workers.prefault({}),
+  batches: batches.prefault({}),
   timeouts: timeouts.prefault({}),
   firewall: firewall.prefault({}),
   security: security.prefault({}),

@@ -1,49 +1,38 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type Cloud, presentHosts } from "../config";
+import type { Cloud } from "../config";
+import { EXTERNAL } from "../config/layout";
 import { remember } from "../config/once";
-import { copyEnvironment } from "../release/copy";
-import { nextHistory } from "../release/history";
-import { Moves } from "../release/moves";
-import type { Secrets } from "../secrets";
-import { claimsOf } from "../secrets/versions";
-import { hostTlsFiles } from "../security/identities";
-import { offersTls } from "../security/stages";
-import { type DocumentArgs, type Files, secretsIn, type Stage, type StepContent } from "./document";
+import type { Batches } from "../guards/batches";
 import type { Host } from "../hosts/host";
-import { Member } from "../hosts/members";
+import { Member } from "../hosts/member";
 import {
   installRunner,
   joinedSecrets,
+  runnerScript,
   secretsDocument,
   type Sent,
   storeSecrets,
 } from "../hosts/runner";
+import { SharedTexts } from "../hosts/shared-texts";
 import { Content } from "../openstack/content";
-import { Registration } from "../openstack/registration";
-import { operatorOptions, osloValidator, refuseUnusedOptions } from "./options";
-import { digest, ini, merged } from "./render";
-import {
-  installContent,
-  isApi,
-  type Service,
-  type ServiceFiles,
-  type StagePlan,
-  type StepName,
-  type Target,
-} from "./service";
-import {
-  hostsRunning,
-  hasCompute,
-  type ServiceName,
-  service,
-  servicesIn,
-  servicesOf,
-} from "../services";
-import { Step } from "./step";
-import type { Journal } from "./journal";
-import { removedServices, stopContent } from "./removal";
 import { ProviderNetworks } from "../openstack/neutron/provider-networks";
-import { EXTERNAL } from "../config/layout";
+import { Registration } from "../openstack/registration";
+import { copyEnvironment } from "../release/copy";
+import { nextHistory } from "../release/history";
+import type { Secrets } from "../secrets";
+import { claimsOf } from "../secrets/versions";
+import { hostTlsFiles } from "../security/identities";
+import { hasCompute, service, SERVICES, servicesIn } from "../services";
+import { type BundleKind, bundleName, BUNDLES } from "./bundle";
+import { iniFiles, secretNames, stagesOf } from "./contents";
+import { type Files, secretsIn } from "./document";
+import type { Journal } from "./journal";
+import { refuseUnusedOptions } from "./options";
+import { type Awaited, Order, type PlannedStep } from "./order";
+import type { Service } from "./service";
+import { Library, type Texts } from "./shared";
+import { bundleWork, Step, stepWork } from "./step";
+import { grouped } from "./text";
 
 export interface Context {
   readonly cloud: Cloud;
@@ -56,7 +45,11 @@ export interface Context {
 
 /** What a deployment has declared. */
 export interface Deployed {
-  readonly steps: readonly Step[];
+  readonly steps: readonly PlannedStep[];
+  /** The resources that run them. */
+  readonly commands: readonly Step[];
+  /** What many hosts have alike. */
+  readonly texts: Texts;
   /** Undefined without compute hosts, or with `content.enabled: false`. */
   readonly content: Content | undefined;
   /** Of the external network and the provider networks, by name. */
@@ -65,218 +58,165 @@ export interface Deployed {
   readonly last: readonly pulumi.Resource[];
 }
 
-/**
- * The services on their hosts: one step for each stage and host, named `SERVICE-STAGE-HOST`. A step is created when something first asks
- * for it, after all that it waits for. So the order follows from the services' definitions alone.
- */
+/** The resources of the services on their hosts. Each is declared when something first asks for it, after all that it waits for. */
 export class Deployment {
+  private readonly order: Order;
+  /** The steps of each command, by its name. */
+  private readonly parts: ReadonlyMap<string, readonly PlannedStep[]>;
+  private readonly shared: SharedTexts;
   private readonly components = new Map<string, Component>();
-  private readonly steps = new Map<StepName, ReadonlyMap<string, Step>>();
-  private readonly unfinished = new Set<StepName>();
+  private readonly commands = new Map<string, Step>();
+  private readonly unfinished = new Set<string>();
   private readonly runners = new Map<string, pulumi.Resource>();
   private readonly stores = new Map<string, pulumi.Resource>();
-  private readonly prepared = new Map<string, readonly pulumi.Resource[]>();
   private readonly secretsOfRoles = new Map<string, Sent>();
   private registered: Registration | undefined;
 
-  private readonly moves: Moves;
-
+  /** @param batches Without them, each bundle runs as soon as it can. */
   constructor(
     private readonly context: Context,
     releases = nextHistory(context.cloud, undefined),
+    private readonly batches?: Batches,
   ) {
-    this.moves = new Moves(context, releases, this);
+    const { cloud } = context;
+    if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
+    this.order = new Order(context, releases);
+    const bundled = this.order.steps.filter(({ bundle }) => bundle).sort(inCatalogueOrder);
+    const library = new Library(
+      bundled.map(({ document }) => document),
+      runnerScript(),
+    );
+    this.shared = new SharedTexts(cloud, library, () => this.component(OF_BUNDLES));
+    this.parts = new Map(
+      grouped(this.order.steps, commandName).map((steps) => [
+        commandName(steps[0]!),
+        steps.sort(inCatalogueOrder),
+      ]),
+    );
   }
 
   /** All steps of all services, and what the cloud's API makes. */
   all(): Deployed {
-    const { cloud, hosts, inCloud } = this.context;
-    if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(this.context));
-    const whole = hasCompute(cloud);
-    for (const each of servicesIn(cloud)) {
-      for (const stage of stagesOf(each)) this.on(stepName(each, stage));
-    }
-    const stops = removedServices(this.context).flatMap((each) => this.stop(each));
-    const moves = this.moves.all();
+    const { context, order } = this;
+    const { cloud, hosts, inCloud } = context;
+    // Also of a service whose steps are all in bundles: Pulumi would report it as deleted.
+    for (const entry of servicesIn(cloud)) this.component(entry);
+    const commands = this.commandsOf(order.steps);
     const registration = this.registration();
+    const whole = hasCompute(cloud);
+    const started = (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
+      order.onAll(`${name}.start`),
+    );
     const content =
-      whole && cloud.content.enabled
-        ? new Content(
-            this.context,
-            (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
-              this.onAll(`${name}.start`),
-            ),
-          )
-        : undefined;
+      whole && cloud.content.enabled ? new Content(context, this.commandsOf(started)) : undefined;
     const providers =
       whole && (cloud.providerNetworks.length > 0 || cloud.neutron.ipv6Pool)
-        ? new ProviderNetworks(this.context, this.onAll("neutron.start"))
+        ? new ProviderNetworks(context, this.commandsOf(order.onAll("neutron.start")))
         : undefined;
     for (const host of hosts) {
-      const isAbsent = host.state === "absent";
       const drains =
         host.state === "drained" ? (["nova-compute.start", "ceph.start"] as const) : [];
-      const drained = drains.flatMap((name) => this.on(name).get(host.name) ?? []);
-      new Member(cloud, host, isAbsent ? [] : [...this.ready(host), ...drained], inCloud);
+      const steps = (["base.configure", ...drains] as const).flatMap((name) =>
+        order.here(name, host),
+      );
+      new Member(cloud, host, host.state === "absent" ? [] : this.before(host, steps), inCloud);
     }
-    const ends = servicesIn(cloud).flatMap((each) =>
-      this.onAll(stepName(each, stagesOf(each).at(-1)!)),
-    );
     return {
-      steps: [...[...this.steps.keys()].flatMap((name) => this.onAll(name)), ...stops, ...moves],
+      steps: order.steps,
+      commands,
+      texts: this.shared.library.texts,
       content,
       networkIds: {
         ...(content?.externalNetworkId && { [EXTERNAL]: content.externalNetworkId }),
         ...providers?.ids,
       },
-      last: [...ends, registration, ...[content, providers].filter((each) => each !== undefined)],
+      last: [
+        ...this.commandsOf(order.ends()),
+        registration,
+        ...[content, providers].filter((each) => each !== undefined),
+      ],
     };
   }
 
-  /** Stops a service that was removed, once no HAProxy sends requests to it. */
-  private stop(entry: Service): Step[] {
-    return presentHosts(hostsRunning(this.context, entry)).map((host) =>
-      this.declare(entry, "stop", host, stopContent(entry), this.onAll("haproxy.start")),
-    );
+  /** Only this step of all hosts, and what it waits for. */
+  on(step: Parameters<Order["onAll"]>[0]): Step[] {
+    return this.commandsOf(this.order.onAll(step));
   }
 
-  /** One step. It also waits until its host is ready for steps. */
-  declare(
-    entry: Service,
-    stage: Stage,
-    host: Host,
-    content: StepContent & Pick<DocumentArgs, "configuration">,
-    after: readonly pulumi.Resource[],
-  ): Step {
-    const { cloud, journal, secrets: secretsFrom } = this.context;
-    const ready =
-      entry.name === "base" ? [...host.up, this.runner(host), this.store(host)] : this.ready(host);
-    return new Step(
-      `${entry.name}-${stage}-${host.name}`,
-      {
-        ...content,
-        host,
-        journal,
-        secretsFrom,
-        service: entry.name,
-        stage,
-        timeFactor: cloud.timeFactor,
-      },
-      { parent: this.component(entry), dependsOn: [...ready, ...after] },
-    );
+  private commandsOf(steps: readonly PlannedStep[]): Step[] {
+    return [...new Set(steps.map(commandName))].map((name) => this.command(name));
   }
 
-  /** A stage's step on each host, by the host's name. */
-  on(name: StepName): ReadonlyMap<string, Step> {
-    return remember(this.steps, name, () => {
-      if (this.unfinished.has(name)) {
-        const chain = [...this.unfinished, name].join(", ");
-        throw new Error(`these steps wait for each other: ${chain}`);
-      }
+  private command(name: string): Step {
+    return remember(this.commands, name, () => {
+      if (this.unfinished.has(name))
+        throw new Error(
+          `these steps wait for each other: ${[...this.unfinished, name].join(", ")}`,
+        );
       this.unfinished.add(name);
-      const [of, stage] = name.split(".") as [ServiceName, Stage];
-      const made = this.create(service(of), stage);
+      const steps = this.parts.get(name)!;
+      const { bundle, entry, host } = steps[0]!;
+      // A step that waits for a later one of its bundle is left in, and ends in the error above.
+      const awaited = steps.flatMap(({ after }, i) =>
+        after.filter((each) => !steps.slice(0, i).includes(each as PlannedStep)),
+      );
+      const dependsOn = this.before(host, awaited);
+      if (entry.name === "base") dependsOn.push(this.runner(host));
       this.unfinished.delete(name);
-      return made;
+      return bundle
+        ? this.bundle(bundle, host, steps, dependsOn)
+        : new Step(name, stepWork(this.context.journal, steps[0]!), {
+            parent: this.component(entry),
+            dependsOn,
+          });
     });
   }
 
-  private onAll(name: StepName): readonly Step[] {
-    return [...this.on(name).values()];
+  private bundle(
+    kind: BundleKind,
+    host: Host,
+    steps: readonly PlannedStep[],
+    awaited: readonly pulumi.Resource[],
+  ): Step {
+    const { context, shared } = this;
+    const name = bundleName(kind, host.name);
+    const work = bundleWork(context.journal, shared.library, name, steps);
+    const parent = this.component(OF_BUNDLES);
+    const after = [...awaited, ...shared.before(work.stdin)];
+    const declare = (dependsOn: pulumi.Input<pulumi.Resource[]>): Step =>
+      new Step(name, work, { parent, dependsOn, hooks: shared.hooksFor(host, work.stdin) });
+    return this.batches
+      ? this.batches.add({ kind, host, steps, due: work.due, after, parent }, declare)
+      : declare(after);
   }
 
-  private create(entry: Service, stage: Stage): ReadonlyMap<string, Step> {
-    if (!servicesIn(this.context.cloud).includes(entry)) return new Map();
-    const plan = planOf(entry, stage);
-    // An absent host counts as a member, and gets no steps.
-    const hosts = presentHosts(hostsRunning(this.context, entry));
-    const stages = stagesOf(entry);
-    const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
-    const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
-    if (stage === "configure" && entry.upgrade) here.push("release.configure");
-    const inOrder = this.moves.before(entry, stage);
-    const steps = new Map<string, Step>();
-    const create = (host: Host, others: readonly Step[]): void => {
-      const reads = [
-        ...(stage === "start" && entry.stages.configure ? [stepName(entry, "configure")] : []),
-        ...(plan.reads ?? []),
-      ].flatMap((name) => this.on(name).get(host.name)?.document ?? []);
-      const halt = stage === "start" ? this.moves.halt(entry, host) : [];
-      reads.push(...halt.map(({ document }) => document));
-      const content = {
-        ...contentOf(this.context, entry, stage, host),
-        ...(reads.length > 0 ? { configuration: digest(reads.join("")) } : {}),
-      };
-      const after = [
-        ...here.flatMap((name) => this.on(name).get(host.name) ?? []),
-        ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
-        ...(stage === "start" ? this.needs(entry, host) : []),
-        ...(stepName(entry, stage) === "release.configure"
-          ? [
-              copyEnvironment(this.context.cloud, host, {
-                parent: this.component(entry),
-                dependsOn: [...this.ready(host)],
-              }),
-            ]
-          : []),
-        ...inOrder,
-        ...halt,
-        ...others,
-      ];
-      steps.set(host.name, this.declare(entry, stage, host, content, after));
-    };
-    const trial = stage === "start" && this.moves.hasTrial(entry) ? hosts[0] : undefined;
-    const last = (host: Host): boolean => (trial ? host !== trial : (plan.last?.(host) ?? false));
-    for (const host of hosts) if (!last(host)) create(host, []);
-    const others = [...steps.values()];
-    for (const host of hosts) if (last(host)) create(host, others);
-    return steps;
-  }
-
-  /** What has to work before a service starts on a host. */
-  private needs(entry: Service, host: Host): readonly pulumi.Resource[] {
-    const own = isApi(entry) && entry.name !== "keystone" ? [entry.name as ServiceName] : [];
-    const { cloud } = this.context;
-    // A daemon moves to loopback when no HAProxy looks for it at its former address.
-    const proxied =
-      offersTls(cloud) && entry.frontends?.some(({ mode }) => mode === "http")
-        ? (["haproxy"] as const)
-        : [];
-    // Services use each other's accounts too.
-    const accounts =
-      cloud.security.rotation && own.length > 0
-        ? servicesIn(cloud)
-            .filter(isApi)
-            .map(({ name }) => name as ServiceName)
-        : [];
-    return [...(entry.needs ?? []), ...own, ...proxied, ...accounts].flatMap((name) => {
-      const needed = service(name);
-      if (isApi(entry) && isApi(needed)) return this.registration().of(name);
-      const works: StepName = `${name}.${needed.stages.start ? "start" : "verify"}`;
-      return needed.mode === "per host" ? (this.on(works).get(host.name) ?? []) : this.onAll(works);
+  /** The resources that something on a host waits for. */
+  private before(host: Host, awaited: readonly Awaited[]): pulumi.Resource[] {
+    const resources = awaited.flatMap((each) => {
+      if ("registered" in each) return this.registration().of(each.registered);
+      if (!("copied" in each)) return this.command(commandName(each));
+      return copyEnvironment(this.context.cloud, each.copied, {
+        parent: this.component(service("release")),
+        dependsOn: [this.runner(each.copied)],
+      });
     });
+    return [...new Set([...host.up, this.store(host), ...resources])];
   }
 
   /** Accounts and endpoints in Keystone, which needs all controllers' Keystone behind the VIP. */
   private registration(): Registration {
+    const { context, order } = this;
     this.registered ??= new Registration(
-      this.context,
-      [...this.onAll("keystone.start"), ...this.onAll("haproxy.start")],
-      this.onAll("keystone.verify")[0]!.answers,
+      context,
+      this.commandsOf([...order.onAll("keystone.start"), ...order.onAll("haproxy.start")]),
+      this.commandsOf(order.onAll("keystone.verify"))[0]!.answers,
     );
     return this.registered;
   }
 
-  private component({ layer, name }: Service): Component {
+  private component({ layer, name }: Pick<Service, "layer" | "name">): Component {
     const type = `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`;
     return remember(this.components, name, () => new Component(type, name, this.context.inCloud));
-  }
-
-  /** What every service needs on its host: the secrets, and what `base` configures. */
-  private ready(host: Host): readonly pulumi.Resource[] {
-    return remember(this.prepared, host.name, () => {
-      return [...host.up, this.store(host), this.on("base.configure").get(host.name)!];
-    });
   }
 
   private store(host: Host): pulumi.Resource {
@@ -289,7 +229,7 @@ export class Deployment {
   private runner(host: Host): pulumi.Resource {
     const parent = this.component(service("base"));
     return remember(this.runners, host.name, () =>
-      installRunner(host, this.context.journal, parent),
+      installRunner(host, this.context.journal, this.shared, parent),
     );
   }
 
@@ -309,6 +249,8 @@ export class Deployment {
   }
 }
 
+const OF_BUNDLES = { layer: "hosts", name: BUNDLES } as const;
+
 /** What a service's steps are shown under. */
 class Component extends pulumi.ComponentResource {
   constructor(type: string, name: string, options: pulumi.ComponentResourceOptions) {
@@ -317,59 +259,15 @@ class Component extends pulumi.ComponentResource {
   }
 }
 
-/** The secrets that the steps of a host name, be it drained or not. */
-function secretNames(context: Context, host: Host): readonly string[] {
-  const active: Host = { ...host, state: "active" };
-  const names = servicesOf(context.cloud, active).flatMap((entry) =>
-    stagesOf(entry).flatMap((stage) => {
-      const { files = {}, secrets = [] } = contentOf(context, entry, stage, active);
-      const ofDrain = host.state === "drained" ? entry.check(context.cloud, host).secrets : [];
-      return [...secretsIn(files), ...secrets, ...(ofDrain ?? [])];
-    }),
+function commandName({ bundle, host, name }: PlannedStep): string {
+  return bundle ? bundleName(bundle, host.name) : name;
+}
+
+/** Not the order in which they were planned: an upgrade changes that, and the next preview has to be empty. */
+function inCatalogueOrder(a: PlannedStep, b: PlannedStep): number {
+  const stages = stagesOf(a.entry);
+  return (
+    SERVICES.indexOf(a.entry) - SERVICES.indexOf(b.entry) ||
+    stages.indexOf(a.stage) - stages.indexOf(b.stage)
   );
-  return [...new Set(names)].sort();
-}
-
-export function contentOf(context: Context, entry: Service, stage: Stage, host: Host): StepContent {
-  const { files, ...content } = planOf(entry, stage).content(target(context, entry, host));
-  return files ? { ...content, files: rendered(files, context.cloud, host) } : content;
-}
-
-function target({ cloud, hosts }: Context, entry: Service, host: Host): Target {
-  return { cloud, host, hosts, peers: hostsRunning({ hosts }, entry), services: servicesIn(cloud) };
-}
-
-export function iniFiles(context: Context): [Host, string][] {
-  return context.hosts.flatMap((host) =>
-    // Its files are the same while it is drained.
-    servicesOf(context.cloud, { ...host, state: "active" }).flatMap((entry) =>
-      Object.values(entry.stages)
-        .flatMap(({ content }) => Object.entries(content(target(context, entry, host)).files ?? {}))
-        .filter(([, { content }]) => typeof content === "object")
-        .map(([file]): [Host, string] => [host, file]),
-    ),
-  );
-}
-
-function rendered(files: ServiceFiles, cloud: Cloud, host: Host): Files {
-  return Object.fromEntries(
-    Object.entries(files).map(([path, { content, options, ...file }]) => {
-      if (typeof content === "string") return [path, { ...file, content }];
-      const own = operatorOptions(cloud, host, path);
-      const checked = own.length > 0 && options ? { validate: osloValidator(options, cloud) } : {};
-      return [path, { ...file, ...checked, content: ini(merged([content, ...own])) }];
-    }),
-  );
-}
-
-function planOf(entry: Service, stage: Stage): StagePlan {
-  return entry.stages[stage] ?? { content: (target) => installContent(entry, target) };
-}
-
-export function stagesOf({ stages }: Service): readonly Stage[] {
-  return ["install", ...(Object.keys(stages) as Stage[])];
-}
-
-function stepName({ name }: Service, stage: Stage): StepName {
-  return `${name as ServiceName}.${stage}`;
 }

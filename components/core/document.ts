@@ -43,7 +43,7 @@ export interface StepDocument {
     readonly configuration?: string;
   };
   readonly files?: Readonly<Record<string, FileSpec>>;
-  readonly directories?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  readonly directories?: Readonly<Record<string, DirectorySpec>>;
   readonly absent?: readonly string[];
   readonly params?: Readonly<Record<string, unknown>>;
   /** Versions by name. */
@@ -162,8 +162,13 @@ const DEFAULT_TIMEOUT: Readonly<Record<Stage, number>> = {
  * @throws Error if a script is missing.
  */
 export function stepDocument(args: DocumentArgs): string {
+  return sortedJson(documentFor(args));
+}
+
+/** The same as a value. */
+export function documentFor(args: DocumentArgs): StepDocument {
   const names = [...new Set([...(args.secrets ?? []), ...secretsIn(args.files ?? {})])].sort();
-  return sortedJson({
+  return {
     step: {
       service: args.service,
       stage: args.stage,
@@ -184,11 +189,11 @@ export function stepDocument(args: DocumentArgs): string {
         }
       : {}),
     ...(args.script || args.verify ? { script: scriptText(args.verify, args.script) } : {}),
-  });
+  };
 }
 
 /** Seconds that the host gives a step. */
-export function timeoutOf(args: Pick<DocumentArgs, "stage" | "timeFactor" | "timeout">): number {
+function timeoutOf(args: Pick<DocumentArgs, "stage" | "timeFactor" | "timeout">): number {
   return (args.timeout ?? DEFAULT_TIMEOUT[args.stage]) * (args.timeFactor ?? 1);
 }
 
@@ -234,9 +239,8 @@ export function readScript(name: string): string {
 }
 
 function scriptText(...names: StepContent["script"][]): string {
-  return names
-    .flat()
-    .filter((name) => name !== undefined)
-    .map(readScript)
-    .join("\n");
+  const all = names.flat().filter((name) => name !== undefined);
+  return remember(scriptTexts, all.join(), () => all.map(readScript).join("\n"));
 }
+
+const scriptTexts = new Map<string, string>();

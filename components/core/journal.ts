@@ -1,5 +1,6 @@
+import { repeated } from "./bundle";
 import { digest } from "./render";
-import { CLOUD, nameOf, type ResourceState, type State } from "./state";
+import { CLOUD, type Inputs, nameOf, type ResourceState, type State } from "./state";
 
 /** By the step's name: the digest of its input, and the number of its run if it had to be repeated. */
 export type Entries = Readonly<Record<string, string>>;
@@ -15,11 +16,13 @@ export class Journal {
   private readonly applied: ReadonlyMap<string, ResourceState>;
   /** Undefined before the first update that keeps a journal. */
   private readonly last: Entries | undefined;
+  private readonly bundles: ReadonlyMap<string, ResourceState>;
   private readonly cutOff: ReadonlySet<string>;
   /** All steps of the last update have run. */
   readonly lastFinished: boolean;
 
-  constructor({ resources, pending }: State) {
+  constructor({ bundles = [], resources, pending }: State) {
+    this.bundles = new Map(bundles.map((each) => [nameOf(each.urn), each]));
     this.applied = new Map(resources.map((each) => [nameOf(each.urn), each]));
     this.last = resources.find(({ type }) => type === CLOUD)?.outputs?.journal as
       Entries | undefined;
@@ -37,6 +40,11 @@ export class Journal {
     return this.applied.has(name);
   }
 
+  /** The inputs of a bundle that the state has. */
+  bundle(name: string): Inputs | undefined {
+    return this.bundles.get(name)?.inputs;
+  }
+
   /** Whether a step of the plan runs for the first time. */
   get hasNewSteps(): boolean {
     return Object.keys(this.entries).some((name) => !this.has(name));
@@ -48,6 +56,12 @@ export class Journal {
    * @returns one more input of the step, which differs from the state's if the step has to be repeated.
    */
   enter(name: string, command: string, input: string): { update?: string } {
+    const { run } = this.run(name, input);
+    return run === 1 ? {} : { update: repeated(command, run) };
+  }
+
+  /** The same as the number of its run, and whether that is still to come. */
+  run(name: string, input: string): { run: number; isDue: boolean } {
     const wanted = digest(input);
     const { stdin, update = "" } = this.applied.get(name)?.inputs ?? {};
     const [planned, plannedRun = "1"] = this.last?.[name]?.split(" ") ?? [];
@@ -59,6 +73,6 @@ export class Journal {
     const run =
       Math.max(Number(plannedRun), Number(appliedRun)) + Number(wantedOther && mayLookDone);
     this.entries[name] = run === 1 ? wanted : `${wanted} ${run}`;
-    return run === 1 ? {} : { update: `${command} # run ${run}, after an unfinished update` };
+    return { run, isDue: stdin !== input || run !== Number(appliedRun) };
   }
 }

@@ -34,11 +34,12 @@ export interface Frontend {
   readonly tlsPort?: number;
   /** Requests that last: image data, consoles. */
   readonly patient?: boolean;
-  /**
-   * For a server that works for clients without an account: so many requests at once. The others wait in HAProxy, those from outside
-   * last. Requests that don't fit HAProxy's buffer (15 kB) are refused.
-   */
+  /** Requests that a server works on at once. The others wait in HAProxy, or are refused (components/ha/haproxy/overload.ts). */
   readonly slots?: (cloud: Cloud) => number;
+  /** Paths of requests that take long and so need no slot, as a regular expression. */
+  readonly transfers?: string;
+  /** It works hard for clients without an account. Requests that don't fit HAProxy's buffer (15 kB) are refused. */
+  readonly anonymous?: true;
   /** For a server without a login of its own: HAProxy asks for the user admin, with this secret. */
   readonly password?: string;
   /** Where users post passwords, as a regular expression, and the status of a wrong one. */
@@ -203,6 +204,8 @@ export interface StagePlan {
   readonly after?: readonly StepName[];
   /** Steps that it waits for on all hosts. */
   readonly afterAll?: readonly StepName[];
+  /** It waits until the release's environment is on its host. */
+  readonly afterCopy?: true;
   /** Other services' steps that write files it reads: it runs again when they change. */
   readonly reads?: readonly StepName[];
   /** Hosts whose step waits for this step on the others. */
@@ -227,6 +230,8 @@ export interface Service {
   /** Only in a cloud with these options. */
   readonly when?: (cloud: Cloud) => boolean;
   readonly mode: "active/active" | "active/passive" | "per host";
+  /** Of one that is per host: each step is a resource of its own, because it must not wait for the host's other steps. */
+  readonly unbundled?: true;
   /** What starts, watches and restarts it, if it runs. */
   readonly manager?: "systemd" | "Pacemaker";
   /** Why this mode and this manager. */

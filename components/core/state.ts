@@ -1,4 +1,6 @@
 import type { Cloud } from "../config";
+import { isBundle, rewired, statesIn } from "./bundle";
+import { isLibrary, namedIn, type Texts, textsIn, withScript } from "./shared";
 import { pulumi } from "./pulumi";
 import { RUNNER, type StepDocument, withoutSudo } from "./document";
 
@@ -8,7 +10,11 @@ import { RUNNER, type StepDocument, withoutSudo } from "./document";
 export const CLOUD = "openstack-ha:index:OpenStackCloud";
 
 export interface State {
+  /** With the steps of each bundle in its place. */
   readonly resources: readonly ResourceState[];
+  readonly bundles?: readonly ResourceState[];
+  /** The shared texts that its resources name. */
+  readonly texts?: Texts;
   readonly pending: readonly Pending[];
 }
 
@@ -38,6 +44,8 @@ export interface ResourceState {
   readonly deletedWith?: string;
   readonly replacementTrigger?: unknown;
   readonly replaceWith?: readonly string[];
+  /** Of a step that is no resource: the URN of the bundle that has it. */
+  readonly bundle?: string;
 }
 
 export type Inputs = Readonly<Record<string, unknown>>;
@@ -75,10 +83,27 @@ export function readState(stack: string, { secrets = false } = {}): State {
   const { deployment } = JSON.parse(text, secrets ? unwrapped : undefined) as {
     deployment: { resources?: ResourceState[]; pending_operations?: Pending[] } | null;
   };
+  const resources = (deployment?.resources ?? []).filter((each) => !each.delete);
+  const named = new Set(resources.flatMap(({ inputs }) => namedIn(inputs?.stdin)));
   return {
-    resources: (deployment?.resources ?? []).filter((each) => !each.delete),
+    resources: withoutBundles(resources),
+    bundles: resources.filter(isBundle),
+    texts: new Map([...textsIn(resources)].filter(([name]) => named.has(name))),
     pending: deployment?.pending_operations ?? [],
   };
+}
+
+/** An update that has moved a step into a bundle may have ended before it deleted the step's former resource. */
+export function withoutBundles(resources: readonly ResourceState[]): ResourceState[] {
+  const texts = textsIn(resources);
+  const parts = new Map(
+    resources.filter(isBundle).map((each) => [each.urn, statesIn(each, texts)]),
+  );
+  for (const { urn } of resources.filter(isLibrary)) parts.set(urn, []);
+  const bundled = new Set([...parts.values()].flat().map(({ urn }) => nameOf(urn)));
+  return resources
+    .flatMap((each) => parts.get(each.urn) ?? (bundled.has(nameOf(each.urn)) ? [] : each))
+    .map((each) => rewired(withScript(each, texts), parts));
 }
 
 /** An exported state wraps each secret. */
@@ -95,11 +120,14 @@ export function documentOf(
   const inputs = state?.inputs;
   // Pulumi's policies throw for an unknown value: only a step's input is read.
   if (withoutSudo(inputs?.create) !== RUNNER) return undefined;
-  const text = inputs?.stdin;
-  return typeof text === "string" && text.startsWith("{")
-    ? (JSON.parse(text) as StepDocument)
-    : undefined;
+  const text = inputs!.stdin;
+  if (typeof text !== "string" || !text.startsWith("{")) return undefined;
+  if (!documents.has(inputs!)) documents.set(inputs!, JSON.parse(text) as StepDocument);
+  return documents.get(inputs!);
 }
+
+/** A large plan has ten thousand, and its readers ask for each many times. */
+const documents = new WeakMap<Inputs, StepDocument>();
 
 /** The configuration that the state holds. That of an earlier release lacks the newer options. */
 export function deployedCloud(resources: State["resources"]): Partial<Cloud> | undefined {

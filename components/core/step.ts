@@ -2,53 +2,83 @@ import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { asRoot, type DocumentArgs, RUNNER, stepDocument, timeoutOf } from "./document";
+import { bundleText, only } from "./bundle";
+import { asRoot, RUNNER, sortedJson } from "./document";
 import { asRebuilt, type Host } from "../hosts/host";
 import type { Journal } from "./journal";
+import type { PlannedStep } from "./order";
+import type { Library } from "./shared";
 import type { Cloud } from "../config";
 
-export * from "./document";
-
-interface StepArgs extends DocumentArgs {
+/** What one run of the runner is sent. */
+interface Work {
   readonly host: Host;
-  readonly journal: Journal;
+  readonly stdin: string;
+  /** The command for a changed input, if not the runner alone. */
+  readonly update?: string;
+  /** Seconds that the host gives it. */
+  readonly timeout: number;
 }
 
 /** Seconds for dialling and for what a run does around its script. */
 const TIMEOUT_MARGIN = 240;
 
+export function stepWork(journal: Journal, { document, host, name }: PlannedStep): Work {
+  const stdin = sortedJson(document);
+  const timeout = document.step.timeout!;
+  return { host, stdin, timeout, ...journal.enter(name, asRoot(host, RUNNER), stdin) };
+}
+
+/** A new bundle runs all of its steps. A changed one runs those that have changed, so nothing restarts that the preview doesn't name. */
+export function bundleWork(
+  journal: Journal,
+  library: Library,
+  name: string,
+  steps: readonly PlannedStep[],
+): Work & { readonly due: readonly PlannedStep[] } {
+  const { host } = steps[0]!;
+  const runs = steps.map(({ document, name: step }) => ({
+    ...journal.run(step, sortedJson(document)),
+    document: library.shortened(document),
+  }));
+  const [stdin, last] = [bundleText(runs), journal.bundle(name)];
+  const due = steps.filter((_, i) => runs[i]!.isDue || !last);
+  const names = due.map(({ entry, stage }) => `${entry.name}-${stage}`);
+  const update =
+    !last || last.stdin === stdin
+      ? (last?.update as string | undefined)
+      : only(asRoot(host, RUNNER), names);
+  const timeout = steps.reduce((sum, { document }) => sum + document.step.timeout!, 0);
+  return { host, stdin, timeout, due, ...(update !== undefined && { update }) };
+}
+
 /**
- * The one way to change a host: a document (see scripts/lib/step.py) on the standard input of the runner there.
+ * The one way to change a host: a document (see scripts/lib/step.py), or a bundle of them, on the standard input of the runner there.
  *
  * The document is plain in the plan, for a reviewer to read, and holds no secret: it names them with their versions.
  * A changed document runs the step again, in place. A dropped connection is retried; a failed change never is.
  */
 export class Step extends command.remote.Command {
-  /** What its host is sent. */
-  readonly document: string;
-
-  constructor(name: string, args: StepArgs, opts: pulumi.CustomResourceOptions) {
+  constructor(name: string, work: Work, opts: pulumi.CustomResourceOptions) {
+    const { host, stdin, update } = work;
     // A run may first wait for its twin, whose connection was lost: the engine's bound is twice the host's.
-    const timeout = `${2 * timeoutOf(args) + TIMEOUT_MARGIN}s`;
-    const document = stepDocument(args);
-    const create = asRoot(args.host, RUNNER);
+    const timeout = `${2 * work.timeout + TIMEOUT_MARGIN}s`;
     super(
       name,
       {
-        connection: args.host.connection,
-        create,
-        ...args.journal.enter(name, create, document),
-        stdin: document,
+        connection: host.connection,
+        create: asRoot(host, RUNNER),
+        ...(update !== undefined && { update }),
+        stdin,
         addPreviousOutputInEnv: false,
       },
       {
         ...opts,
-        ...withMachine(args.host),
+        ...withMachine(host),
         customTimeouts: { create: timeout, update: timeout },
-        hooks: { onError: [retryDroppedConnection(args.host)] },
+        hooks: { ...opts.hooks, onError: [retryDroppedConnection(host)] },
       },
     );
-    this.document = document;
   }
 
   /** What its script answered (`answer NAME VALUE` in the script), by name. Known from the state, once it has run. */

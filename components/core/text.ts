@@ -1,3 +1,5 @@
+import { remember } from "../config/once";
+
 /** Text for a terminal. */
 
 /** `1 host`, `2 hosts`. */
@@ -19,7 +21,7 @@ export function printable(line: string): string {
 /** The items by their keys, in the order of the first of each. */
 export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
   const groups = new Map<string, T[]>();
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
+  for (const item of items) remember(groups, keyOf(item), () => []).push(item);
   return [...groups.values()];
 }
 

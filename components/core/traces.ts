@@ -2,6 +2,12 @@ import * as pulumi from "@pulumi/pulumi";
 // The module itself: what `import` gives cannot be written to.
 // eslint-disable-next-line @typescript-eslint/no-require-imports
 import debuggable = require("@pulumi/pulumi/runtime/debuggable");
+// eslint-disable-next-line @typescript-eslint/no-require-imports
+import log = require("@pulumi/pulumi/log");
+
+/** The SDK sends the engine three of these for each resource, one after the other. The last has all of the resource's text. */
+const CHATTER =
+  /^(?:Registering resource:|RegisterResource(?:Outputs)? RPC (?:prepared|finished):)/;
 
 /** What the SDK does not declare; another version of it may not have it. */
 interface Internals {
@@ -14,6 +20,7 @@ let done = false;
 /**
  * Keeps the SDK from taking stack traces of what has not failed: one of each promise and each resource, mapped to TypeScript line
  * by line. That was more than half of the program's time, and nobody reads them (docs/decisions/0023). Errors keep theirs.
+ * It also drops the SDK's debug messages about each resource.
  *
  * `PULUMI_DEBUG_PROMISE_LEAKS`, the SDK's own switch for who looks for a promise that never ends, brings them back.
  */
@@ -31,6 +38,11 @@ export function withoutTraces(): void {
       Error.stackTraceLimit = stackTraceLimit;
     }
   };
+  const { debug } = log;
+  Object.assign(log, {
+    debug: (...args: Parameters<typeof debug>) =>
+      CHATTER.test(args[0]) ? Promise.resolve() : debug(...args),
+  });
   // Where in the program a resource was made: it goes into the state with the whole stack.
   (pulumi.Resource as unknown as { callsites: () => readonly object[] }).callsites = () => [];
 }

@@ -5,7 +5,7 @@ import { servicesOf } from "../services";
 import { CHECK_SECONDS, healthTask } from "../core/checks";
 import { taskDocument } from "../core/jobs";
 import { type Cloud, type HostConfig, presentHosts } from "../config";
-import { checkOnHost } from "../access/ssh";
+import { checkOnHost, isUnreached } from "../access/ssh";
 import { clockOffsets, wrongClocks } from "./clocks";
 
 /**
@@ -22,6 +22,8 @@ export interface Health {
   readonly ok: boolean;
   /** What is wrong, or details of a healthy service. */
   readonly detail: string;
+  /** Its host doesn't answer. */
+  readonly isDown?: true;
 }
 
 /**
@@ -81,7 +83,12 @@ export async function cloudHealth(
   const health = (await Promise.all(asked)).flat();
   const hasClock = ({ ok, service }: Health): boolean => ok && service === "base";
   if (!health.some(hasClock)) return health;
-  const clocks = wrongClocks(await clockOffsets(cloud));
+  // The controllers' clocks are what a few hosts are compared with.
+  const checked = new Set(health.map(({ host }) => host));
+  const hosts = cloud.hosts.filter(
+    ({ name, roles }) => checked.has(name) || roles.includes("controller"),
+  );
+  const clocks = wrongClocks(await clockOffsets({ ...cloud, hosts }));
   return health.map((each) => {
     const detail = hasClock(each) ? clocks.get(each.host) : undefined;
     return detail === undefined ? each : { ...each, ok: false, detail };
@@ -127,7 +134,13 @@ async function hostHealth(
     }));
   } catch (error) {
     const detail = error instanceof Error ? error.message : String(error);
-    return entries.map((entry) => ({ service: entry.name, host: host.name, ok: false, detail }));
+    const failed = {
+      host: host.name,
+      ok: false,
+      detail,
+      ...(isUnreached(error) && { isDown: true as const }),
+    };
+    return entries.map((entry) => ({ service: entry.name, ...failed }));
   }
 }
 

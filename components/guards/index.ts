@@ -12,6 +12,7 @@ import {
   type StackSecrets,
 } from "../config";
 import type { StepDocument } from "../core/document";
+import type { Journal } from "../core/journal";
 import type { Outputs } from "../core/outputs";
 import { scriptPath } from "../core/paths";
 import { collect } from "../core/process";
@@ -21,6 +22,7 @@ import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
 import { usesTls } from "../security/stages";
+import { Batches } from "./batches";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { firstServers } from "./first-server";
@@ -50,6 +52,7 @@ const COLUMNS = 120;
 
 /** What keeps a cloud safe, in the order in which it runs. docs/guards.md describes it for operators. */
 export class Guards {
+  readonly batches: Batches;
   private readonly known: readonly KnownHost[];
   private readonly life: HostLife;
   private readonly skipped = skipped();
@@ -60,7 +63,9 @@ export class Guards {
     private readonly source: Source,
     private readonly secrets: StackSecrets,
     private readonly state: State,
+    private readonly journal: Journal,
   ) {
+    this.batches = new Batches(cloud, journal);
     this.known = knownHosts(state.resources);
     this.life = hostLife(this.known, cloud);
   }
@@ -79,22 +84,23 @@ export class Guards {
       ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
       ...securityRefusals(cloud, this.state),
-      ...releaseRefusals(cloud, this.state),
+      ...releaseRefusals(cloud, this.state, this.journal),
     ]);
-    const change = releaseChange(cloud, this.state);
+    const change = releaseChange(cloud, this.state, this.journal);
     if (change) void pulumi.log.info(change.line);
     for (const line of [...life.lines, ...securityLines(cloud, this.state)])
       void pulumi.log.info(line);
   }
 
-  /** Judges the planned steps by the rules. It connects to no host. */
-  checkRules(steps: readonly { readonly document: string }[]): void {
+  /** Names the batches, and judges the planned steps by the rules. It connects to no host. */
+  checkPlan(documents: readonly StepDocument[]): void {
+    if (this.batches.line) void pulumi.log.info(this.batches.line);
     if (!this.runs("policies")) return;
     const { backend, hosts, stack } = this.cloud;
     const found = violations({
       lab: backend === "lab",
       hosts,
-      documents: steps.map(({ document }) => JSON.parse(document) as StepDocument),
+      documents,
       ownPassphrase: hasOwnPassphrase(stack),
     });
     const of = (severity: string): string[] =>
@@ -103,8 +109,11 @@ export class Guards {
     if (of("mandatory").length > 0) throw new Error(of("mandatory").join("\n"));
   }
 
-  /** Before the first step of an update: asks the hosts, and clears away what an interrupted update left. */
-  async beforeSteps(outputs: Outputs): Promise<void> {
+  /**
+   * Before the first step of an update: asks the hosts, and clears away what an interrupted update left.
+   * @param sharesTexts The steps need `ssh`, with the keys and hosts of this update.
+   */
+  async beforeSteps(outputs: Outputs, sharesTexts: boolean): Promise<void> {
     const { cloud, known } = this;
     // Not in a preview: that of a pull request has another seed, and so another key.
     checkPair(cloud, certificateKey(cloud, this.secrets));
@@ -119,8 +128,13 @@ export class Guards {
     await this.repair(outputs);
     if (this.runs("updates")) await this.update(outputs);
     // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
-    if (known.length === 0 && this.runs("health")) writeCredentials(cloud, outputs);
+    if (sharesTexts || (known.length === 0 && this.runs("health")))
+      writeCredentials(cloud, outputs);
+    const seconds = this.runs("health") ? this.healthySeconds : undefined;
+    if (seconds !== undefined && this.batches.line) needCredentials(cloud, outputs);
     status(`${PHASE}deploy`);
+    // It goes on beside the steps. An error in it ends the program.
+    void this.batches.run({ seconds, say: status });
   }
 
   /**
@@ -242,7 +256,7 @@ export class Guards {
 
   private async checkUpgrade(outputs: Outputs): Promise<void> {
     const { cloud, state } = this;
-    if (!releaseChange(cloud, state)?.needsHealth || !this.runs("health")) return;
+    if (!releaseChange(cloud, state, this.journal)?.needsHealth || !this.runs("health")) return;
     needCredentials(cloud, outputs);
     status(`${PHASE}health before the upgrade`);
     const deployed = { ...cloud, ...deployedCloud(state.resources) };

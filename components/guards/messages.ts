@@ -11,6 +11,9 @@ export function isRefusal(message: string): boolean {
   return message.includes(REFUSED) || message.includes("the configuration of stack ");
 }
 
+/** The command that ends a change after an unhealthy batch. Its input is the reason. */
+export const STOPS = "cat >&2; exit 1";
+
 /** What to do after Ctrl-C. */
 export function interrupted(command: string): string {
   return `Interrupted. Steps that have begun run to their end on the hosts. To finish the change, run ${command} again.`;

@@ -1,7 +1,7 @@
 import type { Cloud } from "../config";
 import { RELEASES } from "../config/release";
 import { sortedJson } from "../core/document";
-import { Journal } from "../core/journal";
+import type { Journal } from "../core/journal";
 import { deployedCloud, type State } from "../core/state";
 import { deployedHistory } from "../release/history";
 import { FINAL_NOTICE, moveNotice } from "../release/upgrade";
@@ -9,8 +9,7 @@ import { servicesIn } from "../services";
 
 /** When a cloud may change its release. The way back is also for a cloud in trouble, so it needs less. */
 
-export function releaseRefusals(cloud: Cloud, state: State): string[] {
-  const journal = new Journal(state);
+export function releaseRefusals(cloud: Cloud, state: State, journal: Journal): string[] {
   const was = deployedHistory(state, journal);
   if (!was) return [];
   const { finalRelease, hosts, release } = cloud;
@@ -58,8 +57,9 @@ export function releaseRefusals(cloud: Cloud, state: State): string[] {
 export function releaseChange(
   cloud: Cloud,
   state: State,
+  journal: Journal,
 ): { readonly line: string; readonly needsHealth: boolean } | undefined {
-  const was = deployedHistory(state, new Journal(state));
+  const was = deployedHistory(state, journal);
   const { finalRelease, release } = cloud;
   if (was && was.wanted !== release)
     return {

@@ -6,7 +6,7 @@ import type { Secrets } from "../secrets";
 import { RUNNER } from "../core/document";
 import { installContent } from "../core/service";
 import { servicesIn, servicesOf } from "../services";
-import { sortedJson, stepDocument } from "../core/step";
+import { sortedJson, stepDocument } from "../core/document";
 import { bmcFencing } from "./fencing";
 import { connection, localCommand, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";

@@ -14,7 +14,7 @@ import { HYPERVISOR_IS_ON } from "../config/libvirt";
 import type { Secrets } from "../secrets";
 import { versionInSeed } from "../secrets/versions";
 import { service } from "../services";
-import { readScript, scriptFile, sortedJson } from "../core/step";
+import { readScript, scriptFile, sortedJson } from "../core/document";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";

@@ -4,6 +4,7 @@ import type { Secrets } from "../secrets";
 import { asRoot, FREEZE, PATCHED, RUNNER, scriptFile, sortedJson } from "../core/document";
 import { retryDroppedConnection, withMachine } from "../core/step";
 import type { Host } from "./host";
+import type { SharedTexts } from "./shared-texts";
 import type { Journal } from "../core/journal";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */
@@ -11,18 +12,22 @@ import type { Journal } from "../core/journal";
 export function installRunner(
   host: Host,
   journal: Journal,
+  shared: SharedTexts,
   parent: pulumi.Resource,
 ): command.remote.Command {
-  const script = runnerScript();
+  const plain = runnerScript();
+  // Nothing that a controller needs depends on the size of the cloud.
+  const stdin = host.roles.includes("controller") ? plain : shared.library.sourced(plain);
   return run(
     `base-runner-${host.name}`,
     host,
     journal,
     "sh -s",
-    { stdin: script, plain: script },
+    { stdin, plain },
     {
       parent,
-      dependsOn: [...host.up],
+      dependsOn: [...host.up, ...shared.before(stdin)],
+      hooks: shared.hooksFor(host, stdin),
     },
   );
 }
@@ -65,7 +70,7 @@ function run(
       ...options,
       ...withMachine(host),
       customTimeouts: { create: "10m", update: "10m" },
-      hooks: { onError: [retryDroppedConnection(host)] },
+      hooks: { ...options.hooks, onError: [retryDroppedConnection(host)] },
     },
   );
 }
@@ -100,6 +105,12 @@ export function joinedSecrets(...parts: readonly Sent[]): Sent {
 
 /** scripts/lib as one shell script that puts the runner on a host. */
 export function runnerScript(): string {
+  return (script ??= joinedScripts());
+}
+
+let script: string | undefined;
+
+function joinedScripts(): string {
   const read = (name: string): string => scriptFile(`lib/${name}`);
   const here = (mode: string, target: string, name: string): string =>
     `install_file ${mode} ${target} <<'END_OF_${name.toUpperCase().replace(/\W/g, "_")}'\n${read(name)}END_OF_${name.toUpperCase().replace(/\W/g, "_")}\n`;

@@ -32,10 +32,10 @@ export const lockOf = once((cloud: Cloud): Lock =>
 );
 
 /** Each lock file has its own folder. So nothing changes below a running daemon, and a security fix is a changed unit like any other. */
-export function prefix(cloud: Cloud): string {
+export const prefix = once((cloud: Cloud): string => {
   if (!hasEnvironment(cloud)) return "/usr";
   return `${ENVIRONMENTS}/${cloud.release}-${digest(`${RECIPE} ${lockOf(cloud).digest}`).slice(0, 8)}`;
-}
+});
 
 export const programPath = (cloud: Cloud, name: string): string => `${prefix(cloud)}/bin/${name}`;
 

@@ -4,26 +4,13 @@ import type { Context } from "../core/deploy";
 import type { MoveStage, Stage, StepContent } from "../core/document";
 import { jobUnit } from "../core/jobs";
 import { hostsRunning } from "../core/runs-on";
-import type { Service, StepName } from "../core/service";
-import type { Step } from "../core/step";
+import type { Order, PlannedStep } from "../core/order";
+import type { Service } from "../core/service";
 import type { Host } from "../hosts/host";
 import { service, type ServiceName, servicesIn } from "../services";
 import { ENVIRONMENTS, hasEnvironment, programPath } from "./environment";
 import { type Direction, directionOf, type History } from "./history";
 import { haltsOf, switchOrder } from "./upgrade";
-
-/** What `Moves` needs of a deployment. */
-export interface Declarer {
-  /** A stage's steps, by host. */
-  on(name: StepName): ReadonlyMap<string, Step>;
-  declare(
-    entry: Service,
-    stage: Stage,
-    host: Host,
-    content: StepContent,
-    after: readonly Step[],
-  ): Step;
-}
 
 /**
  * The steps of an upgrade, of its way back and of its end, and the order that they put the usual steps in (docs/decisions/0056).
@@ -33,12 +20,12 @@ export class Moves {
   private readonly direction: Direction | undefined;
   private readonly order: readonly Service[];
   private readonly controllers: readonly Host[];
-  private readonly made = new Map<string, readonly Step[]>();
+  private readonly made = new Map<string, readonly PlannedStep[]>();
 
   constructor(
     private readonly context: Context,
     private readonly history: History,
-    private readonly deployment: Declarer,
+    private readonly steps: Pick<Order, "add" | "here" | "onAll">,
   ) {
     this.direction = directionOf(history);
     this.order = switchOrder(servicesIn(context.cloud), this.direction);
@@ -47,27 +34,31 @@ export class Moves {
     );
   }
 
-  all(): readonly Step[] {
+  /** Plans those that no usual step waits for. */
+  addAll(): void {
     for (const each of this.order) {
       this.expand(each);
       this.revert(each);
       this.contract(each);
     }
-    return [...this.made.values()].flat();
   }
 
-  /** What a usual step waits for, on all hosts. */
-  before(entry: Service, stage: Stage): readonly Step[] {
+  /** What a usual step waits for. */
+  before(entry: Service, stage: Stage, host: Host): readonly PlannedStep[] {
     if (!this.history.isMoving || !entry.upgrade) return [];
     const halts = haltsOf(entry, this.direction);
-    if (stage === "start") return halts ? [...this.halted(), ...this.revert(entry)] : [];
+    // A compute host needs the controllers' Nova, which waits for all that halt.
+    if (stage === "start")
+      return halts && entry.mode !== "per host" ? [...this.halted(), ...this.revert(entry)] : [];
     if (stage !== "configure") return [];
     const previous = this.order
       .slice(0, this.order.indexOf(entry))
       .findLast((each) => !(halts && haltsOf(each, this.direction)));
-    return previous
-      ? [...this.usual(previous, "start"), ...this.revert(previous)]
-      : this.order.flatMap((each) => this.expand(each));
+    if (!previous) return this.order.flatMap((each) => this.expand(each));
+    // A compute host switches all of its services when its batch comes.
+    if (previous.mode === "per host")
+      return this.steps.here(`${previous.name as ServiceName}.start`, host);
+    return [...this.usual(previous, "start"), ...this.revert(previous)];
   }
 
   /** Whether one host starts the service before all others. */
@@ -81,7 +72,7 @@ export class Moves {
   }
 
   /** The service's start step has to run whenever this one has. */
-  halt(entry: Service, host: Host): readonly Step[] {
+  halt(entry: Service, host: Host): readonly PlannedStep[] {
     const halts = haltsOf(entry, this.direction);
     // A drain stops what each host runs for itself, and leaves a controller's services alone.
     const isOff =
@@ -94,12 +85,13 @@ export class Moves {
         release: hasEnvironment(cloud) ? cloud.release : "",
         units: halts.units,
       };
-      const prepared = (each: Service): readonly Step[] =>
-        this.usual(each, each.stages.bootstrap ? "bootstrap" : "configure");
+      // The outage begins when the controllers have their files. A compute host writes its own just before it starts.
+      const prepared = (each: Service): readonly PlannedStep[] =>
+        each.mode === "per host"
+          ? []
+          : this.usual(each, each.stages.bootstrap ? "bootstrap" : "configure");
       const after = this.history.isMoving ? this.halting().flatMap(prepared) : [];
-      return [
-        this.deployment.declare(entry, "halt", host, { params, script: "release/halt.sh" }, after),
-      ];
+      return [this.steps.add(entry, "halt", host, { params, script: "release/halt.sh" }, after)];
     });
   }
 
@@ -107,13 +99,13 @@ export class Moves {
     return this.order.filter((each) => haltsOf(each, this.direction));
   }
 
-  private halted(): Step[] {
+  private halted(): PlannedStep[] {
     return this.halting().flatMap((each) =>
       hostsRunning(this.context, each).flatMap((host) => this.halt(each, host)),
     );
   }
 
-  private check(entry: Service): readonly Step[] {
+  private check(entry: Service): readonly PlannedStep[] {
     const { check, migrate = [] } = entry.upgrade!;
     const params = {
       check: check ? programPath(this.context.cloud, check) : "",
@@ -122,7 +114,7 @@ export class Moves {
     return this.once(entry, "check", { params }, () => this.usual(service("release"), "configure"));
   }
 
-  private backup(): readonly Step[] {
+  private backup(): readonly PlannedStep[] {
     return remember(this.made, "backup", () => {
       const { cloud } = this.context;
       const parts = servicesIn(cloud).includes(service("ovn")) ? ["ovn/backup.sh"] : [];
@@ -138,11 +130,11 @@ export class Moves {
       // The job chooses its controller itself.
       return this.controllers
         .slice(0, cloud.backup ? undefined : 1)
-        .map((host) => this.deployment.declare(service("release"), "backup", host, content, after));
+        .map((host) => this.steps.add(service("release"), "backup", host, content, after));
     });
   }
 
-  private expand(entry: Service): readonly Step[] {
+  private expand(entry: Service): readonly PlannedStep[] {
     if (this.direction !== "forward") return [];
     const commands = (entry.upgrade!.expand ?? []).map((each) =>
       programPath(this.context.cloud, each),
@@ -150,7 +142,7 @@ export class Moves {
     return this.once(entry, "expand", { params: { commands } }, () => this.backup());
   }
 
-  private revert(entry: Service): readonly Step[] {
+  private revert(entry: Service): readonly PlannedStep[] {
     if (this.direction !== "back") return [];
     const { halts, revert } = entry.upgrade!;
     const script = revert?.[this.history.upgradedTo!] ?? [];
@@ -159,7 +151,7 @@ export class Moves {
     );
   }
 
-  private contract(entry: Service): readonly Step[] {
+  private contract(entry: Service): readonly PlannedStep[] {
     const { contract = [], migrate = [] } = entry.upgrade!;
     const commands = [...migrate, ...contract];
     return this.direction === "final" && commands.length > 0
@@ -172,11 +164,11 @@ export class Moves {
     entry: Service,
     stage: MoveStage,
     { params, script = [] }: StepContent,
-    after: () => readonly Step[],
-  ): readonly Step[] {
+    after: () => readonly PlannedStep[],
+  ): readonly PlannedStep[] {
     if (!entry.upgrade!.expand) return [];
     return remember(this.made, `${entry.name} ${stage}`, () => [
-      this.deployment.declare(
+      this.steps.add(
         entry,
         stage,
         this.controllers[0]!,
@@ -190,7 +182,7 @@ export class Moves {
     ]);
   }
 
-  private usual({ name }: Service, stage: Stage): readonly Step[] {
-    return [...this.deployment.on(`${name as ServiceName}.${stage}`).values()];
+  private usual({ name }: Service, stage: Stage): readonly PlannedStep[] {
+    return this.steps.onAll(`${name as ServiceName}.${stage}`);
   }
 }

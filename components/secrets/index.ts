@@ -1,4 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { type Cloud, loadSecretInputs, type SecretInputs, type StackSecrets } from "../config";
 import { remember } from "../config/once";
 import { findSecret, secretCatalogue } from "../config/secret-names";
@@ -7,6 +7,7 @@ import { derivationKey, derive, seedOf } from "./derive";
 import { sshKeyPair } from "./encodings";
 import { credentialRepository, fernetRepository } from "./repositories";
 import { QUOTED } from "../core/render";
+import { sdk } from "../core/sdk";
 import { givenSecrets } from "../config/given-secrets";
 import { type Versioned, versionOf, withoutOther } from "./versions";
 
@@ -59,7 +60,7 @@ export class Secrets {
     const entry = this.entry(name);
     return remember(this.values, name, () => {
       if (entry.of !== undefined) {
-        return pulumi.secret(this.publicKey(pairOf(name, entry.of)));
+        return sdk().secret(this.publicKey(pairOf(name, entry.of)));
       }
       const override = this.inputs.overrides[withoutOther(name)];
       if (override && entry.given) return override.apply(QUOTED[entry.given]);
@@ -76,7 +77,7 @@ export class Secrets {
       ? this.hosts.get(name.slice(HOST_KEY.length))
       : undefined;
     const pinned = host?.ssh.hostKey;
-    if (pinned !== undefined) return pulumi.secret(pinned);
+    if (pinned !== undefined) return sdk().secret(pinned);
     return remember(this.values, `${name} public`, () =>
       this.derive(name, (seeds) => plainPublicKey(this.cloud, seeds, name)),
     );
@@ -115,8 +116,10 @@ export class Secrets {
     const input = this.inputs[which];
     // Unknown without a seed: a preview shows the same plan, with values that come later.
     return input === undefined
-      ? pulumi.secret(pulumi.unknown as unknown as string)
-      : pulumi.secret(input).apply((seed) => from({ [which]: seed }));
+      ? sdk().secret(sdk().unknown as unknown as string)
+      : sdk()
+          .secret(input)
+          .apply((seed) => from({ [which]: seed }));
   }
 }
 

@@ -9,6 +9,7 @@ import {
   type Plan,
   type PlanStep,
   QUIET,
+  REPLACING,
   type ResourceState,
   UNKNOWN,
 } from "../plan";
@@ -39,6 +40,8 @@ export interface Change {
   /** Nothing is run when it is deleted: it goes with its host, or has nothing that undoes it. */
   readonly forgotten: boolean;
   readonly deletedWith: string | undefined;
+  /** It waits for its host's batch. */
+  readonly isBatched: boolean;
 }
 
 interface TextChange {
@@ -52,8 +55,6 @@ export interface SecretChange {
   readonly from: number | undefined;
   readonly to: number | undefined;
 }
-
-const REPLACING = new Set(["create-replacement", "delete-replaced"]);
 
 /** Every resource that is not the same, sorted by component, what it is, and host. */
 export function changesOf(plan: Plan): Change[] {
@@ -112,6 +113,8 @@ function changeOf(step: PlanStep, hosts: ReadonlySet<string>): Change {
     replaceReasons: step.replaceReasons ?? [],
     forgotten: oldState?.inputs?.delete === undefined && type.startsWith("command:"),
     deletedWith: oldState?.deletedWith,
+    isBatched:
+      op === "update" && newState?.bundle !== undefined && after?.params?.state !== "drained",
   };
 }
 

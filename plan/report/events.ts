@@ -2,7 +2,7 @@ import { OTHER } from "../../components/config/secret-names";
 import type { Impact, Service } from "../../components/core/service";
 import { SERVICES } from "../../components/services";
 import { MEMBER } from "../../components/hosts/members";
-import { secretsIn } from "../../components/core/step";
+import { secretsIn } from "../../components/core/document";
 import { documentOf, nameOf, type Plan } from "../plan";
 import { type Change, changesOf, compare } from "./changes";
 import { ACCOUNT } from "../../components/openstack/registration";
@@ -23,6 +23,8 @@ export interface Event {
   readonly hosts: readonly string[];
   /** One host after the other. */
   readonly turns: boolean;
+  /** One host first, then a share of the others at a time. */
+  readonly batches?: true;
   readonly apiCallsMayFail: boolean;
   /** Running servers (VMs) lose packets, or wait for their volumes. */
   readonly serversPause: boolean;
@@ -66,7 +68,7 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
   for (const { change, effect } of found) {
     const { everywhere, first, ...rest } = effect;
     const key = JSON.stringify(rest);
-    const { hosts = [], order = Infinity } = events.get(key) ?? {};
+    const { batches, hosts = [], order = Infinity } = events.get(key) ?? {};
     const place = move
       ? 1 + move.order.findIndex(({ name }) => name === change.after?.step.service)
       : (depths.get(change.urn) ?? 0);
@@ -75,6 +77,7 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
     const host = everywhere || change.host === undefined ? [] : [change.host];
     events.set(key, {
       ...{ turns: false, apiCallsMayFail: false, serversPause: false, ...rest },
+      ...((batches ?? change.isBatched) && { batches: true }),
       order: Math.min(order, depth),
       hosts: [...new Set([...hosts, ...host])].sort(),
     });

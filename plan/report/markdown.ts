@@ -1,5 +1,6 @@
 import { type Change, changesOf, compare, type SecretChange } from "./changes";
 import { type Event, eventsOf } from "./events";
+import { unbundled } from "../bundles";
 import { type Diagnostic, nameOf, type Plan } from "../plan";
 import type { violations } from "../../components/guards/rules";
 import { plural } from "../../components/core/text";
@@ -25,7 +26,8 @@ export const LEAST_LIMIT = 8_000;
 const DIFF_LINES = [Infinity, 400, 100, 25, 6, 0];
 const CUT = "**Cut to fit into a comment.** See `./cloud preview --diff`.";
 
-export function report(plan: Plan, options: ReportOptions): string {
+export function report(resources: Plan, options: ReportOptions): string {
+  const plan = unbundled(resources);
   const { limit = DEFAULT_LIMIT } = options;
   const changes = changesOf(plan);
   const events = eventsOf(plan, changes);
@@ -158,7 +160,7 @@ function dangers(events: readonly Event[], changes: readonly Change[]): string {
           String(event.order),
           `${event.loses ? "**" : ""}${code(event.what)} ${event.how}${event.loses ? "**" : ""}`,
           event.hosts.length > 0
-            ? `${hostList(event.hosts)}${event.hosts.length > 1 ? (event.turns ? ", one at a time" : ", all at once") : ""}`
+            ? `${hostList(event.hosts)}${event.hosts.length > 1 ? `, ${pace(event)}` : ""}`
             : "",
           html(event.notice),
           event.apiCallsMayFail ? "**yes**" : "no",
@@ -170,6 +172,10 @@ function dangers(events: readonly Event[], changes: readonly Change[]): string {
     ].join("\n"),
     "Rows with the same number may happen at the same time.",
   ].join("\n\n");
+}
+
+function pace({ batches, turns }: Event): string {
+  return turns ? "one at a time" : batches ? "in batches" : "all at once";
 }
 
 /** Most rows of one kind: a plan can delete a thousand things, and the table has to stay. */

@@ -1,4 +1,5 @@
 import { createTwoFilesPatch, OMIT_HEADERS } from "diff";
+import { remember } from "../../components/config/once";
 
 /** Unified diffs, and text that is safe in Markdown. Pure. */
 
@@ -12,6 +13,14 @@ export interface Diff {
 /** @returns undefined if the texts are equal. */
 export function unifiedDiff(before: string, after: string): Diff | undefined {
   if (before === after) return undefined;
+  // Hundreds of hosts can have the same change.
+  const ofBefore = remember(diffs, before, () => new Map<string, Diff>());
+  return remember(ofBefore, after, () => diffOf(before, after));
+}
+
+const diffs = new Map<string, Map<string, Diff>>();
+
+function diffOf(before: string, after: string): Diff {
   const options = { context: 3, headerOptions: OMIT_HEADERS };
   const lines = createTwoFilesPatch("", "", before, after, "", "", options)
     .replace(/\n$/, "")

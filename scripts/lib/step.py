@@ -1,11 +1,13 @@
 #!/usr/bin/python3
-"""Run one step of the plan on this host: openstack-ha-step [--check | --bake | --secrets] < document.json
+"""Run one step of the plan on this host: openstack-ha-step [--only=STEPS | --check | --bake | --secrets] < document.json
 
 A step's document is JSON: its place (service, stage, host), its files, the parameters and names of secrets that it uses,
 and a shell script for what is not a file. It never holds a secret: files have ${secret:NAME} placeholders, which are
 filled in here from the host's secrets.
 
-  (no option)  apply; one line on stdout lists the changes. The output of a few scripts follows
+  (no option)  apply; one line on stdout lists the changes. The output of a few scripts follows. The document may be a list,
+               which is applied in its order, up to the first step that fails
+  --only=STEPS apply only these steps of a list, such as nova-compute-configure,nova-compute-start
   --check      change nothing; print the differences as JSON; exit 0 without and 3 with differences. The document may be
                a list, which is checked in parallel. Kinds of differences: file, directory, state (what the script would
                do), health (the service's check fails), error (the step cannot be checked)
@@ -46,6 +48,7 @@ STORE = os.path.join(ETC, "secrets.json")
 # Digest of the store as written last, to notice an edit by hand.
 STORE_NOTE = f"{STORE}.sha256"
 PLACEHOLDER = re.compile(r"\$\{secret:([a-z0-9-]+)\}")
+SHARED = re.compile(r"\$\{shared:(\w+)\}")
 DIFFERS = 3
 # A run that lost its connection goes on until the step's timeout. The run that repeats it waits so long, and these seconds more.
 LOCK_MARGIN = 30
@@ -540,7 +543,7 @@ class Step:
             os.makedirs(folder, mode=mode, exist_ok=True)
         with open(os.path.join(RUN, f"{self.service}.lock"), "w", encoding="utf-8") as lock:
             if not self.check:
-                self.wait_for_lock(lock)
+                wait_for_lock(lock, self.timeout, f"{self.title}: another step of {self.service}")
                 self.rotate_log()
             try:
                 self.directories()
@@ -562,20 +565,20 @@ class Step:
         self.log(line)
         return "\n".join([line, *self.facts])
 
-    def wait_for_lock(self, lock):
-        seconds = self.timeout + LOCK_MARGIN
-        end = time.monotonic() + seconds
-        while True:
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                return
-            except BlockingIOError:
-                if time.monotonic() > end:
-                    raise StepError(
-                        f"{self.title}: another step of {self.service} still runs on this host after {seconds} s. "
-                        "Fix: wait for it to end, then run `./cloud up` again"
-                    ) from None
-                time.sleep(0.2)
+
+def wait_for_lock(lock, timeout, holder):
+    seconds = timeout + LOCK_MARGIN
+    end = time.monotonic() + seconds
+    while True:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return
+        except BlockingIOError:
+            if time.monotonic() > end:
+                raise StepError(
+                    f"{holder} still runs on this host after {seconds} s. Fix: wait for it to end, then run `./cloud up` again"
+                ) from None
+            time.sleep(0.2)
 
 
 def ends_within(process: subprocess.Popen, seconds: float) -> bool:
@@ -611,9 +614,10 @@ def main(arguments):
     # If the connection is lost, the step ends its work, and the repeated step finds it done.
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     os.umask(0o022)
-    mode = {"": "apply", "--check": "check", "--bake": "bake", "--secrets": "secrets"}.get(" ".join(arguments))
+    option, equals, names = " ".join(arguments).partition("=")
+    mode = {"": "apply", "--only=": "apply", "--check": "check", "--bake": "bake", "--secrets": "secrets"}.get(option + equals)
     if mode is None:
-        raise StepError("usage: openstack-ha-step [--check | --bake | --secrets] < document")
+        raise StepError("usage: openstack-ha-step [--only=STEPS | --check | --bake | --secrets] < document")
     if mode == "secrets":
         print(write_store(), flush=True)
         return 0
@@ -621,8 +625,38 @@ def main(arguments):
     if mode == "check":
         return check(document)
     detach()
-    print(Step(document, mode).run(), flush=True)
+    if isinstance(document, list):
+        apply_all(document, names.split(",") if equals else None)
+    else:
+        print(Step(document, mode).run(), flush=True)
     return 0
+
+
+def apply_all(documents: list[dict], only: list[str] | None) -> None:
+    """One list at a time: one that lost its connection must not undo what the next one has done."""
+    named = {"{service}-{stage}".format(**each["step"]): each for each in documents}
+    steps = {name: Step(with_shared_texts(each), "apply") for name, each in named.items() if only is None or name in only}
+    caller, lines = os.getppid(), []
+    os.makedirs(RUN, mode=0o700, exist_ok=True)
+    with open(os.path.join(RUN, "steps.lock"), "w", encoding="utf-8") as lock:
+        for name, step in steps.items():
+            wait_for_lock(lock, sum(each.timeout for each in steps.values()), f"{step.title}: an earlier list of steps")
+            if os.getppid() != caller:
+                raise StepError(f"{step.title}: not begun, because the update was cancelled")
+            lines.append(f"{name}: {step.run()}")
+    print("\n".join(lines) or "unchanged", flush=True)
+
+
+def with_shared_texts(document: dict) -> dict:
+    """In a large cloud, a script or file that many hosts have is named by its digest. The program has brought it just before."""
+    for part, key in [(document, "script"), *((each, "content") for each in document.get("files", {}).values())]:
+        if found := SHARED.fullmatch(part.get(key, "")):
+            try:
+                with open(os.path.join(RUN, "shared", found[1]), encoding="utf-8", newline="") as text:
+                    part[key] = text.read()
+            except FileNotFoundError as error:
+                raise StepError(f"expected {error.filename} on {document['step']['host']}, got none. Fix: run `./cloud up` again") from None
+    return document
 
 
 def check(document):

@@ -70,7 +70,8 @@ test("up knows whether it has created something, also without a preview", (t) =>
     fs.rmSync(path.join(ROOT, path.dirname(progress.logFile)), { recursive: true });
   });
   const createsAfter = (op: OpType, planning = false): boolean => {
-    const metadata = { op, urn: "urn::nova-start-cmp1", new: { custom: true } };
+    const urn = "urn::nova-start-cmp1";
+    const metadata = { op, urn, new: { custom: true, urn } };
     progress.engine.onEvent({ resourcePreEvent: { metadata, planning } } as EngineEvent);
     return progress.creates;
   };

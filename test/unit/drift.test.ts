@@ -4,7 +4,7 @@ import test from "ava";
 import * as fc from "fast-check";
 import { FREEZE, PATCHED, RUNNER } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
-import { sortedJson } from "../../components/core/step";
+import { sortedJson } from "../../components/core/document";
 import { findingsInCloud } from "../../cli/operations/drift/cloud";
 import { isSettled, repairPlan, summary } from "../../cli/operations/drift/plan";
 import { previewProblem } from "../../cli/operations/drift/repair";

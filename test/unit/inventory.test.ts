@@ -126,9 +126,9 @@ test("a controller whose BMC has another password is fenced with that, and nothi
 });
 
 test("compute hosts know each other by the keys that they have", (t) => {
-  const document = JSON.stringify(inspect(plan.named("base-secrets-cmp1").inputs.stdin).value);
+  const document = plan.named("nova-compute-configure-cmp1").inputs.stdin as string;
   const cmp2 = cloud.hosts.find(({ name }) => name === "cmp2")!;
-  t.true(document.includes(cmp2.ssh.hostKey!));
+  t.true(document.includes(`${cmp2.addresses.management} ${cmp2.ssh.hostKey!}`));
 });
 
 test("the generated ssh_config leads through the bastion", (t) => {

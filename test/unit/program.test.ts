@@ -177,10 +177,11 @@ test("a step waits for its host, for its runner, and, but in base, for its secre
 });
 
 test("explain says of a service what it waits for in the plan", (t) => {
-  const steps = dev.resources.map(({ name, type, inputs, dependsOn }) => ({
+  const steps = dev.resources.map(({ bundle, name, type, inputs, dependsOn }) => ({
     op: "create",
     urn: name,
     newState: {
+      ...(bundle && { bundle }),
       urn: name,
       type,
       inputs: inspect(inputs).value as Record<string, unknown>,
@@ -190,6 +191,7 @@ test("explain says of a service what it waits for in the plan", (t) => {
   const text = (name: string): string =>
     explain({ cloud: cloudOf(development), plan: { steps } }, name);
   t.regex(text("ovn-chassis"), /\n {2}waits for\n {4}ovn\n/);
+  t.regex(text("neutron-metadata"), /\n {2}waits for\n {4}nova, ovn-chassis\n/);
   t.regex(text("memcached"), /\n {2}waits for\n {4}nothing\n\n {2}waited for by\n {4}keystone\n/);
   // By its account in Keystone.
   t.regex(
@@ -306,7 +308,14 @@ test("every remote command has its time, is repeated on a dropped connection, an
     }
     for (const { resource, document } of stepsOf(plan)) {
       // The host ends a step by itself, after time to dial and to wait for its twin's lock.
-      t.is(resource.timeouts.create, `${2 * document.step.timeout + 240}s`, resource.name);
+      const seconds = stepsOf(plan)
+        .filter((each) => resource.bundle && each.resource.bundle === resource.bundle)
+        .reduce((sum, each) => sum + each.document.step.timeout, 0);
+      t.is(
+        resource.timeouts.create,
+        `${2 * (seconds || document.step.timeout) + 240}s`,
+        resource.name,
+      );
     }
   }
 });
@@ -496,9 +505,10 @@ test("a start step carries the digest of its host's configure step", (t) => {
 function changes(from: Planned, to: Planned): string[] {
   const look = (plan: Planned): Map<string, string> =>
     new Map(
-      plan.resources.map(({ name, inputs, dependsOn }) => [
+      plan.resources.map(({ bundle, name, inputs, dependsOn }) => [
         name,
-        JSON.stringify([inputs, dependsOn]),
+        // A step of a bundle also waits for what the others need.
+        JSON.stringify([inputs, bundle ?? dependsOn]),
       ]),
     );
   const [old, young] = [look(from), look(to)];
@@ -564,6 +574,8 @@ async function effect(
 
 /** Options that the lab has no use for. */
 const WITHOUT_EFFECT = [
+  // It changes only when steps run.
+  "batches.percent",
   "networks.management.gateway",
   "networks.management.vlan",
   "networks.tunnel.vlan",
@@ -612,6 +624,8 @@ const BACKUP = [
 const TLS: readonly [string, unknown] = ["tls", five.options.tls];
 /** What has to be set beside an option or a secret's version, before and after. */
 const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
+  "controllerSize.cpus": ["controllerSize", { cpus: 8, memoryGiB: 64 }],
+  "controllerSize.memoryGiB": ["controllerSize", { cpus: 16, memoryGiB: 16 }],
   "designate.nameserver": ["services", ["designate"]],
   "ceph.replicas": ["ceph.minReplicas", 1],
   "ceph.heartbeatSeconds": ["ceph.heartbeatGraceSeconds", 12],
@@ -737,7 +751,7 @@ test.serial(
       "base-configure-*",
       // Four storage hosts have three monitors, as three have. Ceph's clients wait for all of them.
       "ceph-bootstrap-*",
-      "ceph-client-verify-*",
+      "ceph-client-verify-ctl*",
       "ceph-start-*",
       "ceph-verify-*",
       "lab-image-storage",

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import test from "ava";
+import type { Cloud } from "../../components/config";
 import { optionalServices } from "../../components/config/catalogue";
 import { loadCloud } from "../../components/config/load";
 import { parseLock } from "../../components/config/release";
@@ -10,7 +11,7 @@ import { Deployment } from "../../components/core/deploy";
 import { RUNNER } from "../../components/core/document";
 import { Journal } from "../../components/core/journal";
 import { CLOUD, type State } from "../../components/core/state";
-import { releaseChange, releaseRefusals } from "../../components/guards/release";
+import * as guards from "../../components/guards/release";
 import { hosts } from "../../components/hosts/backend";
 import { prefix } from "../../components/release/environment";
 import {
@@ -33,6 +34,10 @@ const options = (more: Options) => ({
 });
 const cloudWith = (more: Options) => parsedCloud(options(more), "dev");
 const historyOf = (state: State) => deployedHistory(state, new Journal(state));
+const releaseChange = (cloud: Cloud, state: State) =>
+  guards.releaseChange(cloud, state, new Journal(state));
+const releaseRefusals = (cloud: Cloud, state: State) =>
+  guards.releaseRefusals(cloud, state, new Journal(state));
 
 /** The state after an `up` with each of these. `cut` interrupts it. */
 function after(...ups: Options[]): State {
@@ -159,7 +164,7 @@ test("a move that can't work is refused", (t) => {
 test.serial("an upgrade checks, backs up, expands, and switches service by service", async (t) => {
   const plan = await planFor({ wanted: NEW, oldest: OLD, upgradedTo: NEW, isMoving: true });
   const order = `release-copy-cmp2 manila-check-ctl1 release-backup-ctl1 neutron-expand-ctl1 keystone-configure-ctl2 placement-start-ctl3
-    nova-bootstrap-ctl2 nova-halt-ctl3 nova-start-ctl1 neutron-configure-ctl2 horizon-start-ctl1 nova-compute-start-cmp1 nova-compute-start-cmp2`;
+    nova-bootstrap-ctl2 nova-halt-ctl3 nova-start-ctl1 neutron-configure-ctl2 horizon-start-ctl1 nova-compute-start-cmp2 neutron-metadata-configure-cmp2`;
   t.deepEqual(outOfOrder(plan, order), []);
   const debians =
     /\/usr\/bin\/(barbican|cinder|designate|glance|heat|keystone|manila|neutron|nova|octavia|placement)-[\w-]+/g;
@@ -175,7 +180,7 @@ test.serial("on the way back, all of Nova has stopped before its data changes", 
     t.deepEqual(
       outOfOrder(
         plan,
-        `neutron-start-ctl3 neutron-revert-ctl1 horizon-start-ctl2 nova-compute-configure-cmp1 ${halt} nova-revert-ctl1 nova-start-ctl2 nova-compute-start-cmp1`,
+        `neutron-start-ctl3 neutron-revert-ctl1 horizon-start-ctl2 nova-bootstrap-ctl1 ${halt} nova-revert-ctl1 nova-start-ctl2 nova-compute-start-cmp1`,
       ),
       [],
     );

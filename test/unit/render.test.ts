@@ -8,7 +8,7 @@ import { findSecret } from "../../components/config/secret-names";
 import { requiresTls } from "../../components/security/stages";
 import { SERVICES } from "../../components/services";
 import { ini, lines, uuidFor } from "../../components/core/render";
-import { sortedJson } from "../../components/core/step";
+import { sortedJson } from "../../components/core/document";
 import { type Options } from "../fixtures/config/fixtures";
 import { clouds, development, five } from "./support/clouds";
 import { cloudOf, planExamples, plans, sectionsOf, texts } from "./support/examples";

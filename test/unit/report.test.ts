@@ -4,7 +4,7 @@ import test from "ava";
 import { optionalServices } from "../../components/config/secret-names";
 import { SERVICES } from "../../components/services";
 import { violations } from "../../components/guards/rules";
-import { sortedJson } from "../../components/core/step";
+import { sortedJson } from "../../components/core/document";
 import { explain } from "../../plan/explain";
 import { type Plan, type PlanStep } from "../../plan/plan";
 import { between, writeReport } from "../../cli/operations/report";

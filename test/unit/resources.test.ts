@@ -62,6 +62,7 @@ test("there is a component for each service and host that the cloud has, the lab
         ...cloudOf(cloud).hosts.map(({ name }) => `host-${name}`),
         "lab",
         "registration",
+        ...(plan === solo ? [] : ["steps"]),
         // The cloud of five has it switched off, and controllers alone have no use for it.
         ...(plan === dev ? ["content"] : []),
         ...(cloudOf(cloud).neutron.ipv6Pool ? ["providers"] : []),
@@ -77,7 +78,7 @@ test("there is a component for each service and host that the cloud has, the lab
         continue;
       }
       const layer =
-        name === "lab"
+        name === "lab" || name === "steps"
           ? "hosts"
           : (SERVICES.find((each) => each.name === name)?.layer ?? "openstack");
       t.is(type, `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`);

@@ -1,134 +1,142 @@
-import { createHook } from "node:async_hooks";
-import * as fs from "node:fs";
 import test from "ava";
-import type * as config from "../../components/config";
-import { sshKeyPair } from "../../components/secrets";
-import { type Options, readStackFile } from "../fixtures/config/fixtures";
-import { planOf } from "./support/plan";
+import type { StepDocument } from "../../components/core/document";
+import { digest } from "../../components/core/render";
+import { Library, MANY_HOSTS, namedIn, wholeDocument } from "../../components/core/shared";
+import { leastShare } from "../../components/config/controller-size";
+import type { HostConfig } from "../../components/config";
+import { batchSize, inBatches } from "../../components/guards/batch-plan";
+import { parsedCloud, validOptions } from "../fixtures/config/fixtures";
+import { Room, step } from "./support/runner";
 
-/**
- * What the program does grows with the number of its hosts, and no faster. It is counted and not timed: three clouds that differ
- * in their compute hosts alone, by the same number each. What grows by a line grows by the same from the second to the third as from
- * the first to the second; a square would grow by half more here.
- */
+// What large clouds need: batches, shared texts, lists of steps, and workers that follow the controllers' size.
 
-const COMPUTE_HOSTS = [6, 14, 22] as const;
-
-/** The production example with another number of compute hosts. */
-function optionsOf(computeHosts: number): Options {
-  const options = readStackFile("Pulumi.production.example.yaml");
-  // It reads the test image's files for each plan.
-  options.content = { enabled: false };
-  const hosts = options.hosts as (Options & { roles: string[] })[];
-  options.hosts = [
-    ...hosts.filter(({ roles }) => !roles.includes("compute")),
-    ...Array.from({ length: computeHosts }, (_, i) => ({
-      name: `compute${i}`,
-      id: 50 + i,
-      roles: ["compute"],
-      failureDomain: `rack${(i % 3) + 1}`,
-      ssh: {
-        hostKey: sshKeyPair({ seed: "x", stack: "scale", name: `${i}`, version: 1 }).publicKey,
-      },
-      bmc: { address: `10.20.9.${50 + i}` },
-    })),
-  ];
-  return options;
+function batches(roles: string, size: number): string[] {
+  const hosts = roles.split(" ").map((each, i) => ({
+    name: `${each}${i}`,
+    roles: each.split("+") as unknown as HostConfig["roles"],
+  }));
+  return inBatches(hosts, size).map((batch) => batch.map(({ name }) => name).join(" "));
 }
 
-interface Work {
-  resources: number;
-  dependencies: number;
-  /** How often one of the cloud's hosts was looked at. */
-  looks: number;
-  /** Promises: what the SDK does for a value or a resource. */
-  promises: number;
-  /** Files below scripts/ that were read. */
-  files: number;
-}
+test("the first batch is one plain compute host", (t) => {
+  t.deepEqual(batches("storage compute+storage compute compute compute", 3), [
+    "compute2",
+    "storage0 compute+storage1 compute3",
+    "compute4",
+  ]);
+});
 
-async function workOf(computeHosts: number): Promise<Work> {
-  const work: Work = { resources: 0, dependencies: 0, looks: 0, promises: 0, files: 0 };
-  const restore = [countHosts(work), countFiles(work), countPromises(work)];
-  try {
-    const plan = await planOf(optionsOf(computeHosts), { preview: true });
-    work.resources = plan.resources.length;
-    work.dependencies = plan.resources.reduce((sum, { dependsOn }) => sum + dependsOn.length, 0);
-  } finally {
-    for (const each of restore.reverse()) each();
-  }
-  return work;
-}
+test("no two gateways are in one batch", (t) => {
+  t.deepEqual(batches("network network compute compute network", 4), [
+    "compute2",
+    "network0 compute3",
+    "network1",
+    "network4",
+  ]);
+});
 
-/** The program is loaded again for each plan, and then gets a configuration whose list of hosts counts. */
-function countHosts(work: Work): () => void {
-  const loaded = require.cache[require.resolve("../../components/config")]!;
-  for (const file of ["main.js", "index.ts", "cloud.ts"])
-    Reflect.deleteProperty(require.cache, require.resolve(`../../components/${file}`));
-  const original = loaded.exports as typeof config;
-  loaded.exports = {
-    ...original,
-    loadCloud: () => {
-      const cloud = original.loadCloud();
-      const hosts = new Proxy([...cloud.hosts], {
-        get(list, key): unknown {
-          if (typeof key === "string" && /^\d+$/.test(key)) work.looks++;
-          return Reflect.get(list, key);
-        },
-      });
-      return { ...cloud, hosts };
+test("a batch is a share of the hosts without a controller, and at least one", (t) => {
+  const { hosts } = parsedCloud(validOptions(), "dev");
+  const [controller, compute] = [hosts[0]!, hosts.at(-1)!];
+  const size = (count: number, percent: number) =>
+    batchSize({
+      batches: { percent },
+      hosts: [controller, controller, controller, ...Array.from({ length: count }, () => compute)],
+    });
+  t.deepEqual([size(2, 20), size(497, 20), size(47, 100)], [1, 99, 47]);
+});
+
+const LONG = "# the same on every host\n".repeat(20);
+
+function documents(count: number): StepDocument[] {
+  return Array.from({ length: count }, (_, i) => ({
+    step: { host: `cmp${i}`, service: "demo", stage: "configure" },
+    files: {
+      "/alike": { content: LONG },
+      "/own": { content: `${LONG}host = cmp${i}\n` },
+      "/short": { content: "a\n" },
     },
-  };
-  return () => {
-    loaded.exports = original;
-  };
+    script: `${LONG}true\n`,
+  }));
 }
 
-function countFiles(work: Work): () => void {
-  const original = fs.readFileSync;
-  const real = jsFs();
-  real.readFileSync = ((file: fs.PathOrFileDescriptor, ...rest: never[]) => {
-    if (typeof file === "string" && /\.(sh|py)$/.test(file)) work.files++;
-    return original(file, ...rest);
-  }) as typeof fs.readFileSync;
-  return () => {
-    real.readFileSync = original;
-  };
-}
+test("long texts that many hosts have are shared, and give the same document again", (t) => {
+  const all = documents(MANY_HOSTS);
+  const library = new Library(all, "runner");
+  const short = library.shortened(all[3]!);
+  t.deepEqual(namedIn(JSON.stringify(short)), [digest(LONG), digest(`${LONG}true\n`)]);
+  t.deepEqual(wholeDocument(short, library.texts), all[3]);
+  t.is(wholeDocument(short, new Map()), undefined);
+  t.is(new Library(all.slice(1), "runner").texts.size, 0);
+});
 
-/** The module itself: what `import` gives cannot be written to. */
-function jsFs(): { readFileSync: typeof fs.readFileSync } {
-  // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require("node:fs") as { readFileSync: typeof fs.readFileSync };
-}
+test("a user's text that mentions a shared text stays text", (t) => {
+  const content = 'name = "${shared:abc}"\n';
+  const document = { ...documents(1)[0]!, files: { "/own": { content } } };
+  t.deepEqual(namedIn(JSON.stringify(document)), []);
+  t.deepEqual(wholeDocument(document, new Map()), document);
+});
 
-function countPromises(work: Work): () => void {
-  const hook = createHook({
-    init(_id, type) {
-      if (type === "PROMISE") work.promises++;
-    },
-  }).enable();
-  return () => {
-    hook.disable();
-  };
-}
+test("the runner applies a list in its order, only the named steps, and none after a failure", async (t) => {
+  const r = new Room();
+  t.teardown(() => {
+    r.remove();
+  });
+  const list = ["a", "b", "bad", "c"].map((service) =>
+    step({
+      step: { service },
+      script: `echo ${service} >>${r.at("host/ran")}\n[[ ${service} != bad ]] || fail "it broke"\n`,
+    }),
+  );
+  const some = await r.apply(list, "--only=c-configure,a-configure");
+  t.is(some.stdout, "a-configure: unchanged\nc-configure: unchanged\n");
+  const all = await r.apply(list);
+  t.is(all.status, 1);
+  t.regex(all.stderr, /^bad configure on ctl1: it broke/);
+  t.is(r.read("host/ran"), "a\nc\na\nb\nbad\n");
+});
 
-test.serial("work grows in line with the number of hosts", async (t) => {
-  const [small, middle, large] = [
-    await workOf(COMPUTE_HOSTS[0]),
-    await workOf(COMPUTE_HOSTS[1]),
-    await workOf(COMPUTE_HOSTS[2]),
+test("the runner fills in shared texts, and runs no step while one is missing", async (t) => {
+  const r = new Room();
+  t.teardown(() => {
+    r.remove();
+  });
+  const list = [
+    step({ step: { service: "a" }, script: `touch ${r.at("host/ran")}\n` }),
+    step({ files: { [r.at("host/file")]: { content: "${shared:abc}" } } }),
   ];
-  t.log(small, middle, large);
-  for (const kind of ["resources", "dependencies", "looks", "promises"] as const) {
-    const [first, second] = [middle[kind] - small[kind], large[kind] - middle[kind]];
-    t.true(first > 0, `${kind}: ${small[kind]}, ${middle[kind]}: nothing was counted`);
-    t.true(
-      second <= 1.05 * first,
-      `${kind}: expected the same growth for the same number of hosts, got ${first} and then ${second}`,
-    );
-  }
-  // Each script is read once, by the first plan of this process.
-  t.true(small.files > 0);
-  t.is(large.files, 0);
+  const before = r.tree(r.at("host"));
+  t.regex((await r.apply(list)).stderr, /^expected .*shared\/abc on ctl1, got none\. Fix: /);
+  t.deepEqual(r.tree(r.at("host")), before);
+  r.write("run/shared/abc", "line\r\n");
+  t.is((await r.apply(list)).status, 0);
+  t.is(r.read("host/file"), "line\r\n");
+});
+
+function sized(more: Record<string, unknown>): number[] {
+  const { galera, keystone, memcached, workers } = parsedCloud(
+    { ...validOptions(), keystone: {}, ...more },
+    "dev",
+  );
+  return [workers.apiProcesses, keystone.processes, galera.bufferPoolMiB, memcached.memoryMiB];
+}
+
+test("workers and caches follow controllerSize, and an option wins", (t) => {
+  t.deepEqual(sized({ controllerSize: { cpus: 4, memoryGiB: 8 } }), sized({}));
+  const controllerSize = { cpus: 32, memoryGiB: 128 };
+  t.deepEqual(sized({ controllerSize }), [8, 16, 15360, 1920]);
+  t.deepEqual(sized({ controllerSize, workers: { apiProcesses: 3 } }), [3, 16, 15360, 1920]);
+  // Little memory limits many processors.
+  t.deepEqual(sized({ controllerSize: { cpus: 64, memoryGiB: 16 } }), [2, 4, 1024, 128]);
+});
+
+test("the smallest controller counts, without what its servers and OSDs need", (t) => {
+  t.deepEqual(
+    leastShare([
+      { roles: ["controller", "compute"], cpus: 64, memoryGiB: 512 },
+      { roles: ["controller", "storage"], cpus: 48, memoryGiB: 128 },
+      { roles: ["compute"], cpus: 2, memoryGiB: 4 },
+    ]),
+    { cpus: 16, memoryGiB: 64 },
+  );
 });

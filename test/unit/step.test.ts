@@ -1068,7 +1068,10 @@ test("steps of different services run at the same time", async (t) => {
 
 test("a wrong option is answered with how to use it", async (t) => {
   const r = await room(t);
-  t.regex(fails(t, await r.apply(step(), "--destroy")), /^usage: openstack-ha-step \[--check/);
+  t.regex(
+    fails(t, await r.apply(step(), "--destroy")),
+    /^usage: openstack-ha-step \[--only=STEPS \| --check/,
+  );
 });
 
 for (const [what, input] of [

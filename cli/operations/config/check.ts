@@ -1,6 +1,7 @@
 import { type Cloud, ConfigError, resolveSource, type Source } from "../../../components/config";
 import type { Resolved } from "../../../components/config/parse";
-import { type Context, iniFiles } from "../../../components/core/deploy";
+import { iniFiles } from "../../../components/core/contents";
+import type { Context } from "../../../components/core/deploy";
 import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/hosts/host";
 import { namesOf } from "../../project/stack-file";

@@ -1,4 +1,4 @@
-import { sortedJson } from "../../../components/core/step";
+import { sortedJson } from "../../../components/core/document";
 import {
   BLINDED,
   failure,

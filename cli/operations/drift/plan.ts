@@ -1,4 +1,5 @@
-import { nameOf, type ResourceState } from "../../../plan/plan";
+import type { StepDocument } from "../../../components/core/document";
+import { documentOf, nameOf, type ResourceState } from "../../../plan/plan";
 import type { Finding } from "./scan";
 import type { PlannedStep } from "./steps";
 
@@ -9,6 +10,8 @@ export interface Repair {
   readonly name: string;
   readonly urn: string;
   readonly why: string;
+  /** What a step of a bundle was sent. */
+  readonly bundled?: StepDocument;
 }
 
 export interface RepairPlan {
@@ -67,10 +70,13 @@ export function repairPlan(
   for (const [name, why] of recreated.flatMap(({ step }) => followers(resources, step)))
     if (!mendable.has(name)) mendable.set(name, why);
   // The engine's order: what depends on another comes after it.
-  const ordered = resources.flatMap(({ urn }): Repair[] => {
+  const ordered = resources.flatMap((each): Repair[] => {
+    const { bundle, urn } = each;
     const name = nameOf(urn);
     const why = mendable.get(name);
-    return why === undefined ? [] : [{ name, urn, why }];
+    return why === undefined
+      ? []
+      : [{ name, urn, why, ...(bundle && { bundled: documentOf(each)! }) }];
   });
   return {
     steps: ordered.filter(({ name }) => known.has(name)),

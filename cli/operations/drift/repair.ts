@@ -1,13 +1,18 @@
 import { BLINDED, nameOf, type Plan, type ResourceState } from "../../../plan/plan";
 import { previewed, targeting } from "./cloud";
 import type { Repair, RepairPlan } from "./plan";
+import { applyOnHost } from "../../../components/access/ssh";
+import type { Cloud, HostConfig } from "../../../components/config";
+import type { StepDocument } from "../../../components/core/document";
+import { plural } from "../../../components/core/text";
+import { batchSize, inBatches } from "../../../components/guards/batch-plan";
 import { PARALLEL, runPulumi } from "../../../components/core/pulumi";
 import { SKIPPABLE, skipping } from "../../../components/guards/skip";
 import { CLOUD, withinCloud } from "../../../components/core/state";
 
 /**
  * Running steps again through the engine. A step has nothing to delete, so to replace one is to run it: what it is made of
- * stays the same, and so does all that depends on it.
+ * stays the same, and so does all that depends on it. The engine would run all steps of a bundle, so those are sent by SSH.
  */
 
 /**
@@ -19,8 +24,9 @@ export async function previewPlan(
   state: readonly ResourceState[],
   plan: RepairPlan,
 ): Promise<void> {
-  if (!plan.steps.length) return;
-  const previewedPlan = await previewed(["--stack", stack, ...replacing(plan.steps)]);
+  const steps = plan.steps.filter(({ bundled }) => !bundled);
+  if (!steps.length) return;
+  const previewedPlan = await previewed(["--stack", stack, ...replacing(steps)]);
   const problem = previewProblem(previewedPlan, state, plan);
   if (problem !== undefined) throw new Error(problem);
 }
@@ -50,9 +56,30 @@ export function previewProblem(
 }
 
 /** Run the steps; then, with an API that works again, put right what is in it. */
-export async function applyPlan(stack: string, { steps, resources }: RepairPlan): Promise<void> {
-  if (steps.length) await up(stack, ["--parallel", String(PARALLEL), ...replacing(steps)]);
+export async function applyPlan(cloud: Cloud, { steps, resources }: RepairPlan): Promise<void> {
+  const { stack } = cloud;
+  const own = steps.filter(({ bundled }) => !bundled);
+  if (own.length) await up(stack, ["--parallel", String(PARALLEL), ...replacing(own)]);
+  await send(
+    cloud,
+    steps.flatMap(({ bundled }) => bundled ?? []),
+  );
   if (resources.length) await up(stack, ["--refresh", ...targeting("--target", resources)]);
+}
+
+/** In batches, like any change. */
+async function send(cloud: Cloud, documents: readonly StepDocument[]): Promise<void> {
+  const of = ({ name }: HostConfig): StepDocument[] =>
+    documents.filter(({ step }) => step.host === name);
+  const hosts = cloud.hosts.filter((host) => of(host).length > 0);
+  for (const batch of inBatches(hosts, batchSize(cloud))) {
+    const sent = batch.map(async (host) => {
+      const seconds = of(host).reduce((sum, { step }) => sum + step.timeout!, 60);
+      await applyOnHost(cloud.stack, host, of(host), seconds);
+      console.error(`${host.name}: ran ${plural(of(host).length, "step")} again`);
+    });
+    await Promise.all(sent);
+  }
 }
 
 /** The person sees pulumi's own output. Standard output is for what was found, also as JSON. */

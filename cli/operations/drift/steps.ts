@@ -1,6 +1,10 @@
 import { createHash } from "node:crypto";
-import { RUNNER, type StepDocument, withoutSudo } from "../../../components/core/document";
-import { readScript } from "../../../components/core/step";
+import {
+  readScript,
+  RUNNER,
+  type StepDocument,
+  withoutSudo,
+} from "../../../components/core/document";
 import { nameOf, type ResourceState } from "../../../plan/plan";
 
 /** What hosts are asked: the steps of a stack as they were applied last, each as a document for the runner's check. */

@@ -341,11 +341,12 @@ const disksFile = once((cloud: Cloud) =>
   sortedJson(new Set(Object.values(disksByHost(cloud))).size > 1 ? disksByHost(cloud) : {}),
 );
 
-/** All compute hosts, the same on each. */
+/** All compute hosts, the same on each. The key of an existing server is no secret, and a large cloud's state would have each many times. */
 const knownHosts = once((cloud: Cloud) =>
   lines(
     ...hostsWith(cloud, "compute").map(
-      (peer) => `${peer.addresses.management} ${secret(`ssh-known-${peer.name}`)}`,
+      (peer) =>
+        `${peer.addresses.management} ${peer.ssh.hostKey ?? secret(`ssh-known-${peer.name}`)}`,
     ),
   ),
 );

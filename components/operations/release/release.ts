@@ -22,6 +22,7 @@ export const release: Service = {
   check,
   stages: {
     configure: {
+      afterCopy: true,
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
           // For the report.

@@ -36,6 +36,7 @@ export const restore: Service = {
   rare: true,
   when: (cloud) => restoreOf(cloud) !== undefined,
   mode: "per host",
+  unbundled: true,
   why: "puts a backup on reinstalled controllers before their databases start",
   whenItDies: "nothing runs that could die",
   health: "the restore has ended",

@@ -1,12 +1,37 @@
 import * as http from "node:http";
 
-// A double of Keystone for what the provider asks of it: a token, and projects. Started as a process of its own:
+// A double of Keystone for what the provider asks of it: a token, projects, and what the other services register. Started as a process of its own:
 // keystone-double.ts ADDRESS PORT REGION
 
 const [address, port, region] = process.argv.slice(2) as [string, string, string];
 const url = `http://${address}:${port}/v3`;
 const projects = new Map<string, Record<string, unknown>>();
+const others = new Map<string, { kind: string; thing: Record<string, unknown> }>();
 let created = 0;
+
+/** Users, services and endpoints are kept as they come. Every role is assigned. */
+function registered(
+  method: string,
+  kind: string,
+  id: string | undefined,
+  body: string,
+): [number, unknown?] {
+  const one = kind.slice(0, -1);
+  if (method === "POST") {
+    const thing = {
+      ...(JSON.parse(body) as Record<string, object>)[one],
+      id: `${one}-${++created}`,
+      password: undefined,
+    };
+    others.set(thing.id, { kind, thing });
+    return [201, { [one]: thing }];
+  }
+  if (id && others.has(id)) return [200, { [one]: others.get(id)!.thing }];
+  return [
+    200,
+    { [kind]: [...others.values()].filter((each) => each.kind === kind).map(({ thing }) => thing) },
+  ];
+}
 
 function answer(request: http.IncomingMessage, body: string): [status: number, body?: unknown] {
   const [, , kind, id] = (request.url ?? "").split(/[/?]/);
@@ -38,6 +63,18 @@ function answer(request: http.IncomingMessage, body: string): [status: number, b
           ],
         },
       },
+    ];
+  }
+  if (kind === "users" || kind === "services" || kind === "endpoints")
+    return registered(method, kind, id, body);
+  if (request.url?.includes("/roles/")) return [204];
+  if (kind === "role_assignments") {
+    const asked = new URL(request.url!, url).searchParams;
+    const scope = { project: { id: asked.get("scope.project.id") } };
+    const user = { id: asked.get("user.id") };
+    return [
+      200,
+      { role_assignments: ["a", "s"].map((role) => ({ role: { id: role }, scope, user })) },
     ];
   }
   if (request.url === "/v3/projects" && method === "GET")

@@ -36,7 +36,7 @@ export class World {
   private holder = 0;
 
   private constructor(
-    project: Project,
+    project: Pick<Project, "folder">,
     private readonly cloud: Cloud,
     private readonly hasRunner: boolean,
   ) {
@@ -47,7 +47,11 @@ export class World {
   }
 
   /** @param runner Hosts have the real runner, in a folder of each host's own: it brings files and secrets, and runs no script. */
-  static async open(project: Project, cloud: Cloud, { runner = false } = {}): Promise<World> {
+  static async open(
+    project: Pick<Project, "folder">,
+    cloud: Cloud,
+    { runner = false } = {},
+  ): Promise<World> {
     const world = new World(project, cloud, runner);
     try {
       await world.make();
@@ -63,12 +67,12 @@ export class World {
     return ["nsenter", "--target", String(this.holder), "--net", "--mount", "--"];
   }
 
-  /** Has a host do something else than well, once: `fail` a step, `stall` in it, or `drop` its connection. */
-  order(what: "fail" | "drop" | "stall", step: string): void {
+  /** Has a host do something else than well, once: `fail` a step, `stall` in it, `drop` its connection, or `harm` its nova-compute. */
+  order(what: "fail" | "drop" | "stall" | "harm", step: string): void {
     fs.writeFileSync(this.at(`orders/${what}-${step}`), "");
   }
 
-  /** Has one check fail, such as `mariadb-ctl1`, or none. For hosts without the runner. */
+  /** Has one check fail, such as `mariadb-ctl1`, or none. */
   unhealthy(check = ""): void {
     fs.writeFileSync(this.at("unhealthy"), check);
   }
@@ -168,22 +172,29 @@ exec sleep infinity`,
 SSH_ORIGINAL_COMMAND=\${SSH_ORIGINAL_COMMAND%% #*}
 began=$(date +%s%N)
 document=$(cat)
-if [[ $SSH_ORIGINAL_COMMAND == *--check && ${String(this.hasRunner)} == false ]]; then
+if [[ $SSH_ORIGINAL_COMMAND == *--check && (${String(this.hasRunner)} == false || -s ${this.at("unhealthy")}) ]]; then
   exec jq --arg sick "$(cat ${this.at("unhealthy")} 2>/dev/null)" 'map(.step | {service, stage, host, facts: [],
     differences: [select("\\(.service)-\\(.host)" == $sick) | {kind: "health", what: .service, found: "it was ordered to be unhealthy"}]})' <<<"$document"
 fi
+[[ $SSH_ORIGINAL_COMMAND != "date +"* ]] || exec date +%s.%N
 [[ $SSH_ORIGINAL_COMMAND != crm_mon* ]] || exec cat ${this.at("cluster")}
-what=$(jq -r '.step // empty | "\\(.service)-\\(.stage)"' <<<"$document" 2>/dev/null)
-[[ $what ]] || what=\${SSH_ORIGINAL_COMMAND// /_}
+only=
+[[ $SSH_ORIGINAL_COMMAND != *--only=* ]] || only=--\${SSH_ORIGINAL_COMMAND##* --}
+steps=$(jq -r '[.] | flatten[].step // empty | "\\(.service)-\\(.stage)"' <<<"$document" 2>/dev/null)
+[[ $steps && $SSH_ORIGINAL_COMMAND != *--check ]] || steps=\${SSH_ORIGINAL_COMMAND// /_}
 order() { [[ -e ${this.at("orders")}/$1-$what-${name} ]] && rm ${this.at("orders")}/$1-$what-${name}; }
-note=$(mktemp ${this.at("received")}/XXXXXXXX)
-echo "${name} $what $began $(date +%s%N)" >"$note"
-if order drop; then kill -KILL $PPID; sleep 1; fi
-if order stall; then timeout 120 tail --pid=$PPID -f /dev/null; fi
-if order fail; then
-  echo "$what on ${name}: expected success, got the order to fail; run it again" >&2
-  exit 1
-fi
+for what in $steps; do
+  [[ -z $only || ,\${only#*=}, == *,$what,* ]] || continue
+  echo "${name} $what $began $(date +%s%N)" >"$(mktemp ${this.at("received")}/XXXXXXXX)"
+  if order drop; then kill -KILL $PPID; sleep 1; fi
+  if order stall; then timeout 120 tail --pid=$PPID -f /dev/null; fi
+  if order harm; then echo nova-compute-${name} >${this.at("unhealthy")}; fi
+  if order fail; then
+    echo "$what on ${name}: expected success, got the order to fail; run it again" >&2
+    exit 1
+  fi
+done
+[[ $steps != keystone-verify ]] || exec printf '%s\\n' unchanged 'admin a' 'service s'
 ${this.hasRunner ? this.runner(name) : "echo unchanged"}
 `,
     );
@@ -224,10 +235,13 @@ mkdir -p ${root}
 export OPENSTACK_HA_LIB=${path.join(REPOSITORY, "scripts/lib")} OPENSTACK_HA_ETC=${root}/etc/openstack-ha
 export OPENSTACK_HA_LOG=${root}/log OPENSTACK_HA_RUN=${root}/run OPENSTACK_HA_STATE=${root}/state
 case $SSH_ORIGINAL_COMMAND in
-"sh -s") sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' <<<"$document" | sh -s ;;
+"sh -s texts") sed '1s#/run/openstack-ha#${root}/run#g' <<<"$document" | sh -s ;;
+"sh -s")
+  [[ $document != ". /run/"* ]] || document=$(<${root}/run/shared/\${document##*/})
+  sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' <<<"$document" | sh -s ;;
 *--secrets) /usr/bin/python3 ${step} --secrets <<<"$document" ;;
 *--check) jq '${own} map(here)' <<<"$document" | /usr/bin/python3 ${step} --check ;;
-*) jq '${own} here' <<<"$document" | /usr/bin/python3 ${step} ;;
+*) jq '${own} if type == "array" then map(here) else here end' <<<"$document" | /usr/bin/python3 ${step} $only ;;
 esac`;
   }
 

@@ -123,6 +123,8 @@ export const five: SnapshotCloud = {
       fernet: { version: 7, maxActiveKeys: 4 },
       passwordHashRounds: 10,
     },
+    batches: { percent: 50 },
+    controllerSize: { cpus: 16, memoryGiB: 64 },
     timeouts: { short: false },
     designate: { nameserver: "ns.north.example" },
     glance: { stagingGiB: 50 },

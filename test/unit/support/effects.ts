@@ -1,4 +1,5 @@
-import { contentOf, type Context, stagesOf } from "../../../components/core/deploy";
+import { contentOf, stagesOf } from "../../../components/core/contents";
+import type { Context } from "../../../components/core/deploy";
 import { RUNNER } from "../../../components/core/document";
 import { bmcFencing } from "../../../components/hosts/fencing";
 import type { Host } from "../../../components/hosts/host";

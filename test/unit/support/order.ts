@@ -6,7 +6,8 @@ export function orderTable(plan: Planned): string {
   const labels = new Map<string, string>();
   for (const { resource, document } of stepsOf(plan)) {
     const { service, stage } = document.step;
-    if (stage !== "install" && stage !== "configure")
+    if (resource.bundle?.startsWith("steps-apply")) labels.set(resource.name, "steps-apply");
+    else if (!resource.bundle && stage !== "install" && stage !== "configure")
       labels.set(resource.name, `${service}-${stage}`);
   }
   for (const { name, type, parent } of plan.resources)

@@ -7,6 +7,7 @@ import type {
 import { MockMonitor, type MockResourceArgs } from "@pulumi/pulumi/runtime/mocks";
 import * as runtimeSettings from "@pulumi/pulumi/runtime/settings";
 import { RUNNER, type StepDocument, withoutSudo } from "../../../components/core/document";
+import { withoutBundles } from "../../../components/core/state";
 import { parsedCloud, project, type Options, SEED } from "../../fixtures/config/fixtures";
 
 /**
@@ -36,10 +37,15 @@ export interface Registered {
   readonly secretOutputs: readonly string[];
   readonly protect: boolean;
   readonly replacementTrigger: unknown;
+  /** Of a step that is no resource: the bundle that has it. */
+  readonly bundle?: string;
 }
 
 export interface Planned {
+  /** With the steps of each bundle in its place. */
   readonly resources: readonly Registered[];
+  /** As the engine gets them. */
+  readonly registered: readonly Registered[];
   /** The stack's, as the engine gets them. */
   readonly outputs: Readonly<Record<string, unknown>>;
   /** The resource of that name, which there is. */
@@ -112,9 +118,11 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
     sdk.callsites = callsites;
   }
 
-  const byName = new Map(resources.map((resource) => [resource.name, resource]));
+  const unbundled = withSteps(resources);
+  const byName = new Map([...resources, ...unbundled].map((resource) => [resource.name, resource]));
   return {
-    resources,
+    resources: unbundled,
+    registered: resources,
     outputs,
     named(name) {
       const found = byName.get(name);
@@ -122,6 +130,22 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
       return found;
     },
   };
+}
+
+function withSteps(resources: readonly Registered[]): Registered[] {
+  const byName = new Map(resources.map((each) => [each.name, each]));
+  const urn = (name = ""): string => `::${name}`;
+  const states = resources.map(({ dependsOn, inputs, name, parent, type }) => ({
+    ...{ inputs, type, urn: urn(name), parent: urn(parent) },
+    dependencies: dependsOn.map(urn),
+  }));
+  return withoutBundles(states).map(({ bundle, dependencies, inputs, parent, urn: own }) => ({
+    ...byName.get(nameOf(bundle ?? own)!)!,
+    name: nameOf(own)!,
+    inputs: inputs!,
+    dependsOn: dependencies!.map((each) => nameOf(each)!).sort(),
+    ...(bundle && { bundle: nameOf(bundle)!, parent: nameOf(parent!) }),
+  }));
 }
 
 /** Until all resources are registered. The SDK has it, but does not declare it. */

@@ -1,4 +1,4 @@
-import type { FileSpec } from "../../../components/core/step";
+import type { FileSpec } from "../../../components/core/document";
 import type { Document, Planned } from "./plan";
 import { inspect, stepsOf } from "./plan";
 

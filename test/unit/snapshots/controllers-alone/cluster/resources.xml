@@ -90,7 +90,7 @@
       <nvpair id="vip-internal-parameters-nic" name="nic" value="mgmt0"/>
     </instance_attributes>
     <operations>
-      <op id="vip-internal-monitor-5s" name="monitor" interval="5s" timeout="20s"/>
+      <op id="vip-internal-monitor-10s" name="monitor" interval="10s" timeout="20s"/>
       <op id="vip-internal-start-0s" name="start" interval="0s" timeout="20s"/>
       <op id="vip-internal-stop-0s" name="stop" interval="0s" timeout="20s"/>
     </operations>
@@ -109,7 +109,7 @@
       <nvpair id="vip-public-parameters-nic" name="nic" value="ext0"/>
     </instance_attributes>
     <operations>
-      <op id="vip-public-monitor-5s" name="monitor" interval="5s" timeout="20s"/>
+      <op id="vip-public-monitor-10s" name="monitor" interval="10s" timeout="20s"/>
       <op id="vip-public-start-0s" name="start" interval="0s" timeout="20s"/>
       <op id="vip-public-stop-0s" name="stop" interval="0s" timeout="20s"/>
     </operations>
@@ -117,7 +117,7 @@
   <clone id="haproxy-clone">
     <primitive id="haproxy" class="systemd" type="haproxy">
       <operations>
-        <op id="haproxy-monitor-5s" name="monitor" interval="5s" timeout="20s"/>
+        <op id="haproxy-monitor-10s" name="monitor" interval="10s" timeout="20s"/>
         <op id="haproxy-start-0s" name="start" interval="0s" timeout="20s"/>
         <op id="haproxy-stop-0s" name="stop" interval="0s" timeout="20s" on-fail="ignore"/>
       </operations>

@@ -152,6 +152,16 @@ groups:
           summary: requests to {{ $labels.proxy }} fail
           description: More than 5 % of the answers are errors of the server. Take a failed request's id from `./cloud logs HOST haproxy`, and follow it with `./cloud logs --request ID`.
           runbook_url: https://cloud.north.example:9090/user/#ApiErrors
+      - alert: ApiRefusesRequests
+        expr: sum by (cloud, proxy) (rate(haproxy_frontend_requests_denied_total{cloud="north-5"}[5m])) > 0.2
+        for: 10m
+        labels:
+          cloud: north-5
+          severity: warning
+        annotations:
+          summary: HAProxy refuses requests to {{ $labels.proxy }}
+          description: The API gets more requests than it can serve, or a client keeps failing to log in. Find the client in `./cloud logs HOST haproxy`. If the load is wanted, give the API more workers (docs/sizing.md).
+          runbook_url: https://cloud.north.example:9090/user/#ApiRefusesRequests
       - alert: CertificateExpires
         expr: count by (cloud, host) (openstack_ha_attention{cloud="north-5",topic="certificate"})
         for: 0m

@@ -1,0 +1,209 @@
+import { presentHosts } from "../config";
+import { remember } from "../config/once";
+import type { Host } from "../hosts/host";
+import type { History } from "../release/history";
+import { Moves } from "../release/moves";
+import { offersTls } from "../security/stages";
+import { hostsRunning, service, type ServiceName, servicesIn } from "../services";
+import type { BundleKind } from "./bundle";
+import { contentOf, planOf, stagesOf } from "./contents";
+import type { Context } from "./deploy";
+import {
+  type DocumentArgs,
+  documentFor,
+  sortedJson,
+  type Stage,
+  type StepContent,
+  type StepDocument,
+} from "./document";
+import { removedServices, stopContent } from "./removal";
+import { digest } from "./render";
+import { isApi, type Service, type StepName } from "./service";
+
+/** A stage of a service on a host. */
+export interface PlannedStep {
+  /** `SERVICE-STAGE-HOST` */
+  readonly name: string;
+  readonly entry: Service;
+  readonly stage: Stage;
+  readonly host: Host;
+  /** What its host is sent. */
+  readonly document: StepDocument;
+  readonly after: readonly Awaited[];
+  /** Undefined if it is a resource of its own. */
+  readonly bundle: BundleKind | undefined;
+}
+
+/** What a step waits for, besides its host's runner and secrets. */
+export type Awaited =
+  | PlannedStep
+  /** This service's account and endpoints in Keystone. */
+  | { readonly registered: ServiceName }
+  /** The release's environment on this host. */
+  | { readonly copied: Host };
+
+/**
+ * The steps of all services, and what each waits for. A step is planned when something first asks for it, after all that it waits for.
+ * So the order follows from the services' definitions alone. Pure.
+ */
+export class Order {
+  readonly steps: PlannedStep[] = [];
+  private readonly stages = new Map<StepName, ReadonlyMap<string, PlannedStep>>();
+  private readonly unfinished = new Set<StepName>();
+  private readonly moves: Moves;
+
+  constructor(
+    private readonly context: Context,
+    releases: History,
+  ) {
+    this.moves = new Moves(context, releases, this);
+    for (const entry of servicesIn(context.cloud))
+      for (const stage of stagesOf(entry)) this.on(stepName(entry, stage));
+    // A service that was removed stops once no HAProxy sends requests to it.
+    for (const entry of removedServices(context))
+      for (const host of presentHosts(hostsRunning(context, entry)))
+        this.add(entry, "stop", host, stopContent(entry), this.onAll("haproxy.start"));
+    this.moves.addAll();
+  }
+
+  /** One step. It also waits until `base` has configured its host. */
+  add(
+    entry: Service,
+    stage: Stage,
+    host: Host,
+    content: StepContent & Pick<DocumentArgs, "configuration">,
+    after: readonly Awaited[],
+  ): PlannedStep {
+    const { cloud, secrets: secretsFrom } = this.context;
+    const { timeFactor } = cloud;
+    const args = { ...content, host, secretsFrom, service: entry.name, stage, timeFactor };
+    const step = {
+      name: `${entry.name}-${stage}-${host.name}`,
+      ...{ entry, stage, host },
+      document: documentFor(args),
+      after: [...(entry.name === "base" ? [] : this.here("base.configure", host)), ...after],
+      bundle: bundleOf(entry, stage, host),
+    };
+    this.steps.push(step);
+    return step;
+  }
+
+  /** A stage's step on a host, if it has one. */
+  here(name: StepName, host: Pick<Host, "name">): PlannedStep[] {
+    const step = this.on(name).get(host.name);
+    return step ? [step] : [];
+  }
+
+  onAll(name: StepName): PlannedStep[] {
+    return [...this.on(name).values()];
+  }
+
+  /** The last step of each service on each host. */
+  ends(): PlannedStep[] {
+    return servicesIn(this.context.cloud).flatMap((entry) =>
+      this.onAll(stepName(entry, stagesOf(entry).at(-1)!)),
+    );
+  }
+
+  private on(name: StepName): ReadonlyMap<string, PlannedStep> {
+    return remember(this.stages, name, () => {
+      if (this.unfinished.has(name)) {
+        const chain = [...this.unfinished, name].join(", ");
+        throw new Error(`these steps wait for each other: ${chain}`);
+      }
+      this.unfinished.add(name);
+      const [of, stage] = name.split(".") as [ServiceName, Stage];
+      const made = this.plan(service(of), stage);
+      this.unfinished.delete(name);
+      return made;
+    });
+  }
+
+  private plan(entry: Service, stage: Stage): ReadonlyMap<string, PlannedStep> {
+    if (!servicesIn(this.context.cloud).includes(entry)) return new Map();
+    const plan = planOf(entry, stage);
+    // An absent host counts as a member, and gets no steps.
+    const hosts = presentHosts(hostsRunning(this.context, entry));
+    const stages = stagesOf(entry);
+    const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
+    const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
+    if (stage === "configure" && entry.upgrade) here.push("release.configure");
+    const steps = new Map<string, PlannedStep>();
+    const add = (host: Host, others: readonly PlannedStep[]): void => {
+      const halt = stage === "start" ? this.moves.halt(entry, host) : [];
+      const reads = [
+        ...(stage === "start" && entry.stages.configure ? [stepName(entry, "configure")] : []),
+        ...(plan.reads ?? []),
+      ].flatMap((name) => this.here(name, host));
+      const read = [...reads, ...halt].map(({ document }) => sortedJson(document)).join("");
+      const content = {
+        ...contentOf(this.context, entry, stage, host),
+        ...(read && { configuration: digest(read) }),
+      };
+      const after = [
+        ...here.flatMap((name) => this.here(name, host)),
+        ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
+        ...(stage === "start" ? this.needs(entry, host) : []),
+        ...(plan.afterCopy ? [{ copied: host }] : []),
+        ...this.moves.before(entry, stage, host),
+        ...halt,
+        ...others,
+      ];
+      steps.set(host.name, this.add(entry, stage, host, content, after));
+    };
+    // Bundles have a trial of their own, the first of their batches.
+    const trial =
+      stage === "start" && this.moves.hasTrial(entry)
+        ? hosts.find((host) => !bundleOf(entry, stage, host))
+        : undefined;
+    const last = (host: Host): boolean => (trial ? host !== trial : (plan.last?.(host) ?? false));
+    for (const host of hosts) if (!last(host)) add(host, []);
+    const others = [...steps.values()];
+    for (const host of hosts) if (last(host)) add(host, others);
+    return steps;
+  }
+
+  /** What has to work before a service starts on a host. */
+  private needs(entry: Service, host: Host): Awaited[] {
+    const own = isApi(entry) && entry.name !== "keystone" ? [entry.name as ServiceName] : [];
+    const { cloud } = this.context;
+    // A daemon moves to loopback when no HAProxy looks for it at its former address.
+    const proxied =
+      offersTls(cloud) && entry.frontends?.some(({ mode }) => mode === "http")
+        ? (["haproxy"] as const)
+        : [];
+    // Services use each other's accounts too.
+    const accounts =
+      cloud.security.rotation && own.length > 0
+        ? servicesIn(cloud)
+            .filter(isApi)
+            .map(({ name }) => name as ServiceName)
+        : [];
+    return [...(entry.needs ?? []), ...own, ...proxied, ...accounts].flatMap<Awaited>((name) => {
+      const needed = service(name);
+      if (isApi(entry) && isApi(needed)) return { registered: name };
+      const works: StepName = `${name}.${needed.stages.start ? "start" : "verify"}`;
+      return needed.mode === "per host" ? this.here(works, host) : this.onAll(works);
+    });
+  }
+}
+
+/**
+ * A cloud has few controllers, and may have hundreds of other hosts. What those run for themselves is in two bundles: the steps that need
+ * no other host, and the rest (docs/decisions/0057).
+ */
+function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | undefined {
+  const stages = stagesOf(entry);
+  if (roles.includes("controller") || entry.mode !== "per host" || entry.unbundled)
+    return undefined;
+  // Other hosts wait for the steps of a move, in the middle of this host's own.
+  if (!stages.includes(stage)) return undefined;
+  const waits = stages
+    .slice(1, stages.indexOf(stage) + 1)
+    .some((each) => entry.needs ?? entry.upgrade ?? planOf(entry, each).afterAll);
+  return waits ? "apply" : "prepare";
+}
+
+function stepName({ name }: Service, stage: Stage): StepName {
+  return `${name as ServiceName}.${stage}`;
+}
