@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { OpenStack, tokenRequest } from "../components/access/openstack";
 import { onHost } from "../components/access/ssh";
 import { grouped } from "../components/core/text";
@@ -43,7 +44,8 @@ class Clients {
   async send(rate: number, duration: number): Promise<Promise<Answer>[]> {
     const [began, sent] = [Date.now(), [] as Promise<Answer>[]];
     for (let logins = 0; sent.length < rate * duration;) {
-      await sleep(began + (1000 * sent.length) / rate - Date.now());
+      const early = began + (1000 * sent.length) / rate - Date.now();
+      if (early > 0) await sleep(early);
       const isLogin = logins < LOGINS * sent.length;
       sent.push(this.ask(isLogin ? undefined : Object.entries(LISTS)[(sent.length - logins) % 4]));
       logins += Number(isLogin);
@@ -101,6 +103,8 @@ async function runs({ cloud, stack }: Lab): Promise<string[]> {
 }
 
 async function main(): Promise<void> {
+  // A busy lab leaves other processes a tenth of the machine, and the clients would be late themselves.
+  execFileSync("chrt", ["--all-tasks", "--rr", "--pid", "1", String(process.pid)]);
   const lab = openLab(labStack());
   const clients = new Clients(lab, await OpenStack.admin(lab.outputs));
   const table = new Table(
@@ -130,7 +134,7 @@ async function main(): Promise<void> {
   };
   await Promise.all(await clients.send(5, 20));
   let most = 0;
-  for (const rate of option("rates", "12,17,21,26,32,40,50,63,80,100").split(",").map(Number)) {
+  for (const rate of option("rates", "12,17,21,26,32,40,50,63").split(",").map(Number)) {
     if (!(await row("ramp", rate, ROUND_SECONDS, await clients.send(rate, ROUND_SECONDS)))) break;
     most = rate;
   }
