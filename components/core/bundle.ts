@@ -42,7 +42,7 @@ export function isBundle(state: Pick<ResourceState, "inputs"> | undefined): bool
  */
 export function statesIn(bundle: ResourceState | undefined, texts: Texts): ResourceState[] {
   if (!bundle) return [];
-  const { stdin, ...common } = bundle.inputs!;
+  const { stdin, ...common }: Record<string, unknown> = bundle.inputs!;
   // It names the steps that ran last.
   delete common.update;
   const documents = (JSON.parse(stdin as string) as (StepDocument & { run?: number })[]).flatMap(

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { plainSecrets } from "../../components/secrets";
+import { unbundled } from "../../plan/bundles";
 import { nameOf, type Plan } from "../../plan/plan";
 import { parsedCloud, readStackFile, SEED } from "../fixtures/config/fixtures";
 import { Project, REPOSITORY, tellTales, type Outcome } from "./support/engine";
@@ -65,7 +66,7 @@ for (const [what, outcome] of [
 ] as const) {
   test(`${what}: every resource is to be created, without a word of complaint`, (t) => {
     t.is(outcome().status, 0, outcome().stderr);
-    const { steps, diagnostics = [] } = JSON.parse(outcome().stdout) as Plan;
+    const { steps, diagnostics = [] } = unbundled(JSON.parse(outcome().stdout) as Plan);
     t.deepEqual(
       steps.map(({ op, urn }) => `${op} ${nameOf(urn)}`).sort(),
       reviewed().map((name) => `create ${name}`),

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { unbundled } from "../../plan/bundles";
 import { nameOf, type Plan } from "../../plan/plan";
 import { readStackFile } from "../fixtures/config/fixtures";
 import { Project, REPOSITORY, type Outcome } from "./support/engine";
@@ -30,7 +31,7 @@ test.after.always(() => {
 
 test("every host's resources are to be created, without an error", (t) => {
   t.is(outcome.status, 0, outcome.stderr);
-  const { steps, diagnostics = [] } = JSON.parse(outcome.stdout) as Plan;
+  const { steps, diagnostics = [] } = unbundled(JSON.parse(outcome.stdout) as Plan);
   t.deepEqual(
     diagnostics.filter(({ severity }) => severity === "error"),
     [],

@@ -9,11 +9,15 @@ import { readRecording, type Recording, STACK } from "./released/site";
 /** Only the state forgets this volume (retainOnDelete). The hosts' disks stay on it. */
 const FORMER_IMAGE = /^delete libvirt-base-/;
 
+/** The public key of an existing server is in the file for SSH, and no longer among the secrets. */
+const PUBLIC_KEY = /^secret base-secrets-\S+ stdin\.ssh-known-/;
+
 /** Each release, with the losses that do its clouds no harm. */
 const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
-  "58e6c2a": [FORMER_IMAGE],
+  "58e6c2a": [FORMER_IMAGE, PUBLIC_KEY],
   "406dae8": [
     FORMER_IMAGE,
+    PUBLIC_KEY,
     // The command that built the test image. Deleting it runs nothing.
     /^delete content-guest$/,
   ],

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { PACKAGE } from "../../../components/core/paths";
+import { unbundled } from "../../../plan/bundles";
 import { type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
 import { type Recording, Site } from "./site";
 
@@ -24,7 +25,12 @@ export async function losses(recording: Recording): Promise<string[]> {
   // An alias changes a resource's URN, and keeps its id. A component has no id.
   const recorded = new Map(resources.map((each) => [each.id, each]));
   const stack = resources.find(({ type }) => type === "pulumi:pulumi:Stack")!;
+  const gone = new Set(
+    unbundled({ steps }).steps.flatMap(({ op, urn }) => (op === "delete" ? urn : [])),
+  );
   const lines = steps.flatMap(({ op, urn, oldState }) => {
+    // A step that moves into a bundle. Deleting its resource runs nothing.
+    if (op === "delete" && !gone.has(urn) && !oldState?.inputs?.delete) return [];
     if (!KEEPING.has(op)) return `${op} ${nameOf(urn)}`;
     const id = oldState?.id;
     if (id === undefined) return [];
