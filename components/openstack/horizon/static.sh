@@ -21,3 +21,7 @@ collect() {
 }
 
 [[ -e $made && $(<"$made") == "$(param panels)" ]] || change "static files" collect
+
+# Debian's settings create a key, which only the account that first runs them can read.
+key=/var/lib/openstack-dashboard/secret-key/.secret_key_store
+[[ ! -e $key || $(stat -c %U "$key") == www-data ]] || change "owner of $key" chown --no-dereference www-data "$key"
