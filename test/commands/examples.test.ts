@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { unbundled } from "../../plan/bundles";
 import { nameOf, type Plan } from "../../plan/plan";
 import { Project, REPOSITORY } from "../engine/support/engine";
 import { readStackFile } from "../fixtures/config/fixtures";
@@ -31,7 +32,7 @@ for (const name of fs
     );
     t.is(status, 0, stderr + stdout.slice(-2000));
     t.true(
-      (JSON.parse(stdout) as Plan).steps.some(({ urn }) =>
+      unbundled(JSON.parse(stdout) as Plan).steps.some(({ urn }) =>
         nameOf(urn).startsWith("nova-compute-start-"),
       ),
     );
