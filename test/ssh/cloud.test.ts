@@ -14,6 +14,8 @@ import { World } from "./support/world";
 
 const STACK = "commands";
 const options = readStackFile("Pulumi.controllers.yaml");
+// `up` would give a new cloud TLS, which the double of Keystone lacks.
+set(options, "security.tls", "off");
 const cloud = parsedCloud(options, STACK);
 let project: Project;
 let world: World;

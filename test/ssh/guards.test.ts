@@ -159,7 +159,7 @@ test.serial(
 
 test.serial("a new version of a key that can't be rotated", async (t) => {
   await configure({ "secretVersions.rabbitmq-cookie": 2 });
-  await refuses(t, /rabbitmq-cookie: this key can't be rotated yet, and the cloud has version 1/);
+  await refuses(t, /rabbitmq-cookie: this key can't be rotated alone, and the cloud has version 1/);
 });
 
 test.serial("a certificate of another key", async (t) => {

@@ -237,11 +237,11 @@ test.serial(
     );
     const unseen = tellTales(secrets).filter(([, part]) => !opened.includes(part));
     // Those of services that controllers alone do not have are nowhere, nor is what hypervisors are asked with, nor the key of a
-    // certificate that there is none of.
+    // certificate that there is none of, nor those of ACME and of the monitoring.
     const names = new Set(servicesIn(cloud).map(({ name }) => name));
     const others = SERVICES.filter(({ name }) => !names.has(name)).map(({ name }) => name);
     const isAbsent = (name: string): boolean =>
-      ["libvirt-fence", "ssh-nova", "tls-public"].includes(name) ||
+      ["acme-account", "libvirt-fence", "monitoring", "ssh-nova", "tls-public"].includes(name) ||
       others.some((other) => name === other || name.startsWith(`${other}-`));
     // The one that was rotated is there in its second version.
     t.deepEqual(

@@ -12,6 +12,7 @@ import { type Options, parsedCloud, SEED, stackFileText } from "../fixtures/conf
 
 const STACK = "large";
 const CERTIFICATE = "large.pem";
+const BMC_PASSWORD = "openstack-ha:secrets.pacemaker-bmc";
 
 /** Three controllers that also store and route, and compute hosts. Without a certificate. */
 export function largeCloud(hosts: number): Options {
@@ -80,6 +81,7 @@ export class LargeSite {
     );
     this.run("pulumi", "stack", "init", STACK);
     this.run("pulumi", "config", "set", "--secret", "openstack-ha:seed", SEED);
+    this.run("pulumi", "config", "set", "--secret", "--path", BMC_PASSWORD, "of no real BMC");
     this.run("./cloud", "certificate", "self-sign", CERTIFICATE);
   }
 

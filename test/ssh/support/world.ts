@@ -7,6 +7,9 @@ import { REPOSITORY, type Project } from "../../engine/support/engine";
 import { SEED } from "../../fixtures/config/fixtures";
 import { sshd } from "./sshd";
 
+/** What Keystone's check reports: the ids of two projects. */
+const PROJECTS = ["admin a", "service s"];
+
 /** What a host was sent. */
 export interface Received {
   readonly host: string;
@@ -194,7 +197,7 @@ for what in $steps; do
     exit 1
   fi
 done
-[[ $steps != keystone-verify ]] || exec printf '%s\\n' unchanged 'admin a' 'service s'
+[[ $steps != keystone-verify ]] || exec echo '${["unchanged", ...PROJECTS].join("\n")}'
 ${this.hasRunner ? this.runner(name) : "echo unchanged"}
 `,
     );
@@ -231,6 +234,7 @@ ${this.hasRunner ? this.runner(name) : "echo unchanged"}
       def here: at("files"; own) | at("directories"; own) | at("absent"; map("${root}" + .))
         | if .step.stage == "secrets" then . else del(.script) end;`;
     return `
+set -o pipefail
 mkdir -p ${root}
 export OPENSTACK_HA_LIB=${path.join(REPOSITORY, "scripts/lib")} OPENSTACK_HA_ETC=${root}/etc/openstack-ha
 export OPENSTACK_HA_LOG=${root}/log OPENSTACK_HA_RUN=${root}/run OPENSTACK_HA_STATE=${root}/state
@@ -240,7 +244,8 @@ case $SSH_ORIGINAL_COMMAND in
   [[ $document != ". /run/"* ]] || document=$(<${root}/run/shared/\${document##*/})
   sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' <<<"$document" | sh -s ;;
 *--secrets) /usr/bin/python3 ${step} --secrets <<<"$document" ;;
-*--check) jq '${own} map(here)' <<<"$document" | /usr/bin/python3 ${step} --check ;;
+*--check) jq '${own} map(here)' <<<"$document" | /usr/bin/python3 ${step} --check |
+  jq -c 'map(select(.service == "keystone" and .stage == "verify").facts = ${JSON.stringify(PROJECTS)})' ;;
 *) jq '${own} if type == "array" then map(here) else here end' <<<"$document" | /usr/bin/python3 ${step} $only ;;
 esac`;
   }
