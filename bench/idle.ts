@@ -9,22 +9,32 @@ import { largest, processes, sum, totals } from "./usage";
  *   npm run bench:idle -- [--stack dev] [--minutes 2]
  */
 
+const secondsOf = (group: string): number =>
+  Number(/^usage_usec (\d+)/.exec(fs.readFileSync(`${group}/cpu.stat`, "utf8"))![1]) / 1e6;
+
+function unitsIn(group: string): (readonly [name: string, seconds: number])[] {
+  try {
+    if (/\.(service|scope)$/.test(group))
+      return [[group.replace(/.*\/|(@.*)?\.service$/g, ""), secondsOf(group)]];
+    return fs
+      .readdirSync(group, { withFileTypes: true })
+      .flatMap((each) => (each.isDirectory() ? unitsIn(`${group}/${each.name}`) : []));
+  } catch (error) {
+    // A timer's unit has just ended.
+    if (["ENOENT", "ENODEV"].includes((error as NodeJS.ErrnoException).code ?? "")) return [];
+    throw error;
+  }
+}
+
 /** Seconds of CPU time by unit. Each host's own group counts only for what its units leave over. */
 function used(stack: string): Map<string, number> {
   const [, root] = /^\S+ (\S+) cgroup2 /m.exec(fs.readFileSync("/proc/mounts", "utf8")) ?? [];
-  const seconds = (group: string): number =>
-    Number(/^usage_usec (\d+)/.exec(fs.readFileSync(`${group}/cpu.stat`, "utf8"))![1]) / 1e6;
   const lab = `${root!}/osha-${stack}`;
-  const units = fs
-    .readdirSync(lab, { encoding: "utf8", recursive: true })
-    .filter((name) => /\.(service|scope)$/.test(name))
-    .map(
-      (name) => [name.replace(/.*\/|(@.*)?\.service$/g, ""), seconds(`${lab}/${name}`)] as const,
-    );
+  const units = unitsIn(lab);
   const merging = processes().filter(({ name }) => name === "ksmd");
   return new Map([
     ...totals(units),
-    ["the rest", seconds(lab) - sum(units.map(([, each]) => each))],
+    ["the rest", secondsOf(lab) - sum(units.map(([, each]) => each))],
     ["page merging", sum(merging.map((each) => each.seconds))],
   ]);
 }
