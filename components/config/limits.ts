@@ -1,4 +1,4 @@
-/** Chosen: ten times the largest cloud that the tests preview. Larger input is refused before it can take minutes or all memory. */
+/** Chosen: twice the largest cloud that is previewed in bench/scale.ts. Larger input is refused before it can take minutes or all memory. */
 export const LIMITS = {
   fileBytes: 2 ** 20,
   aliases: 5000,
