@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { needHostFiles } from "../../components/access/ssh";
 import { cloudNotices, noticeLines } from "../operations/notices";
 import { stackCloud } from "../project/stack";
-import { AT_ONCE, healthWithin } from "../../components/guards/health";
+import { healthWithin } from "../../components/guards/health";
 import { healthTable } from "../../components/guards/health-table";
 import { some } from "../../components/core/text";
 import { announce } from "../terminal";
@@ -20,7 +20,7 @@ export async function run(stack: string, { all, json, wait }: Options): Promise<
   const cloud = stackCloud(stack);
   announce(cloud);
   needHostFiles(stack);
-  const health = await healthWithin(cloud, wait, console.error, undefined, AT_ONCE);
+  const health = await healthWithin(cloud, wait, console.error);
   const notices = await cloudNotices(cloud, health);
   const sick = [...new Set(health.filter(({ ok }) => !ok).map(({ host }) => host))];
   if (sick.length > 0)

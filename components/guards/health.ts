@@ -16,11 +16,6 @@ import { clockOffsets, wrongClocks } from "./clocks";
 const REPEAT_SECONDS = 2;
 const SLOW_SECONDS = 5;
 
-/** Decides when a host's checks begin. */
-type Turns = <T>(ask: () => Promise<T>) => Promise<T>;
-
-export const AT_ONCE: Turns = (ask) => ask();
-
 export interface Health {
   readonly service: string;
   readonly host: string;
@@ -41,13 +36,12 @@ export async function healthWithin(
   seconds: number,
   print?: (line: string) => void,
   isWanted?: Parameters<typeof cloudHealth>[1],
-  inTurn?: Turns,
 ): Promise<Health[]> {
   const start = Date.now();
   const hasTime = (): boolean => Date.now() < start + 1000 * seconds;
   let printed = "";
   for (;;) {
-    const health = await cloudHealth(cloud, isWanted, inTurn);
+    const health = await cloudHealth(cloud, isWanted);
     let failed = health.filter(({ ok }) => !ok);
     if (failed.length === 0 || !hasTime()) return health;
     while (failed.length > 0 && hasTime()) {
@@ -78,8 +72,8 @@ function byHost(checks: readonly Health[]): string {
 export async function cloudHealth(
   cloud: Cloud,
   isWanted: (check: Pick<Health, "host" | "service">) => boolean = () => true,
-  inTurn: Turns = staggered(cloud),
 ): Promise<Health[]> {
+  const inTurn = staggered(cloud);
   const asked = presentHosts(cloud.hosts).map(async (host) => {
     const entries = servicesOf(cloud, host).filter(({ name }) =>
       isWanted({ host: host.name, service: name }),
@@ -105,8 +99,8 @@ export async function cloudHealth(
  * A lab's hosts share this machine's processors. On a small one, all their checks at once would keep users' requests waiting for seconds.
  * So a host begins when the one before has ended, or is slow.
  */
-function staggered({ backend }: Cloud): Turns {
-  if (backend !== "lab" || availableParallelism() > 4) return AT_ONCE;
+function staggered({ backend }: Cloud): <T>(ask: () => Promise<T>) => Promise<T> {
+  if (backend !== "lab" || availableParallelism() > 4) return (ask) => ask();
   let turn: Promise<unknown> = Promise.resolve();
   return (ask) => {
     const answer = turn.then(ask);
