@@ -22,7 +22,7 @@ test("a burst waits, an overload is refused at once, and a client that left caus
     "at once": 2,
     left: 0,
     burst: { [served]: 106, [refused]: 20 },
-    overload: { [served]: 16, [refused]: 20 },
+    overload: { [served]: 12, [refused]: 24 },
     inside: served,
     afterwards: { [served]: 36 },
   });

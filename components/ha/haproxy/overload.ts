@@ -8,7 +8,7 @@ const LONG_WAIT_MS = 2000;
 /** An overload counts as ended so long after the last refusal. It is also what clients are asked to wait. */
 const CALM_SECONDS = 5;
 /** Terraform sends so many requests at once, and must not be refused for that alone. */
-const LEAST_QUEUE = 10;
+const BURST = 10;
 
 /** Also for a request that has waited in vain, and for an API without a server. */
 export const REFUSAL = `http-error status 503 content-type text/plain string "The service is busy or starting. Try again in a few seconds.\\n" hdr Retry-After ${CALM_SECONDS}`;
@@ -17,7 +17,10 @@ export const REFUSAL = `http-error status 503 content-type text/plain string "Th
 export function queueLimits(cloud: Cloud, frontend: Frontend, servers: number): string[] {
   const { anonymous, name, slots, transfers } = frontend;
   if (!slots) return [];
-  const short = Math.max(LEAST_QUEUE, servers * slots(cloud));
+  const workers = servers * slots(cloud);
+  // In an overload the workers are slow too. A longer queue would only hold requests whose clients give up.
+  const short = Math.max(BURST + 2 - workers, Math.ceil(workers / 4));
+  const long = 10 * Math.max(BURST, workers);
   const until = `proc.overload_${name.replaceAll("-", "_")}`;
   const queued = transfers ? "!transfer " : "";
   const refused = `${queued}outside overloaded { queue ge ${short} }`;
@@ -31,8 +34,8 @@ export function queueLimits(cloud: Cloud, frontend: Frontend, servers: number): 
     `http-response set-var(${until}) date(${CALM_SECONDS}) if { req.timer.queue gt ${LONG_WAIT_MS * cloud.timeFactor} }`,
     `http-request set-var(${until}) date(${CALM_SECONDS}) if ${refused}`,
     `http-request deny deny_status 503 if ${refused}`,
-    `http-request deny deny_status 503 if ${queued}outside { queue ge ${10 * short} }`,
-    `http-request deny deny_status 503 if ${queued}{ queue ge ${100 * short} }`,
+    `http-request deny deny_status 503 if ${queued}outside { queue ge ${long} }`,
+    `http-request deny deny_status 503 if ${queued}{ queue ge ${10 * long} }`,
     ...(transfers ? ["http-request wait-for-body time 10s unless transfer"] : []),
     ...(anonymous
       ? [

@@ -87,7 +87,7 @@ with ThreadPoolExecutor(200) as pool:
     end(asked)
     asked = hold(pool, 30)
     inside = pool.submit(ask, internal, "/inside")
-    until(lambda: queued() == 11)
+    until(lambda: queued() == 7)
     found["overload"] = end(asked)
     found["inside"] = inside.result()
     time.sleep(7)
