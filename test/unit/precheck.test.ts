@@ -167,6 +167,19 @@ test("hosts that are as the inventory says: nothing is wrong", (t) => {
   t.is(table(cloud, []), "12 hosts: no errors");
 });
 
+test("2026.1 needs amd64 on the hosts that run OpenStack's code", (t) => {
+  const facts = good();
+  for (const name of ["cmp1", "sto1"]) facts.hosts[name]!.architecture = "arm64";
+  t.deepEqual(judged(facts), []);
+  const newest = parsedCloud({ ...raw, release: "2026.1" }, "production");
+  t.deepEqual(
+    judge(newest, facts, keys)
+      .filter(({ fix }) => fix.includes("amd64"))
+      .map(({ host }) => host),
+    ["cmp1"],
+  );
+});
+
 test("hosts that are part of this cloud already: nothing is wrong", (t) => {
   const facts = good();
   deploy(facts);

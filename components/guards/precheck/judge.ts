@@ -23,6 +23,8 @@ import { judgeOperators, judgeProviders } from "./providers";
 import { reserved } from "../../openstack/nova-compute/reserve";
 import { packagesNeeded } from "./packages";
 import { cephDevices } from "../../config/hosts";
+import { DEBIANS_RELEASE } from "../../config/release";
+import { release } from "../../operations/release/release";
 
 /** What is wrong with the hosts, all of it at once. Pure: facts in, findings out. */
 
@@ -216,6 +218,11 @@ function judgeSystem(cloud: Cloud, { host, facts, at }: Known): void {
     at("os", ".ssh.address")(
       `its packages are for ${facts.architecture}`,
       `use a host with ${ARCHITECTURES.join(" or ")}`,
+    );
+  } else if (facts.architecture !== "amd64" && servicesOf(cloud, host).includes(release)) {
+    at("os", ".ssh.address")(
+      `its packages are for ${facts.architecture}, and OpenStack ${cloud.release} is built for amd64`,
+      `use a host with amd64, or set release to ${DEBIANS_RELEASE}`,
     );
   }
   const least = leastMemoryMiB(cloud, host);
