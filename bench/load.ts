@@ -8,7 +8,7 @@ import { program } from "../tools/program";
 /**
  * How many requests a second a lab serves without a failure, and what it does at three times that rate.
  *
- *   npm run bench:load -- [--stack dev] [--rates 17,25,34]
+ *   npm run bench:load -- [--stack dev] [--rates 17,25,34 | --serves 29]      --serves: skip the ramp, and take this as its result
  *
  * Of 17 requests, 3 are logins. The others list servers, networks, volumes and images with the newest token. Clients don't wait for each
  * other, and give up after 10 s.
@@ -133,8 +133,9 @@ async function main(): Promise<void> {
     return failed.length === 0;
   };
   await Promise.all(await clients.send(5, 20));
-  let most = 0;
-  for (const rate of option("rates", "12,17,21,26,32,40,50,63").split(",").map(Number)) {
+  let most = Number(option("serves", "0"));
+  const rates = option("rates", "12,17,21,26,32,40,50,63").split(",").map(Number);
+  for (const rate of most ? [] : rates) {
     if (!(await row("ramp", rate, ROUND_SECONDS, await clients.send(rate, ROUND_SECONDS)))) break;
     most = rate;
   }

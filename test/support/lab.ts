@@ -281,7 +281,7 @@ const TEXT = { type: "string" } as const;
 const OPTIONS = {
   ...{ id: TEXT, longest: TEXT, lost: TEXT, minutes: TEXT, new: TEXT, only: TEXT, option: TEXT },
   ...{ rounds: TEXT, stack: { ...TEXT, short: "s" }, times: TEXT, value: TEXT },
-  ...{ against: TEXT, hosts: TEXT, rates: TEXT },
+  ...{ against: TEXT, hosts: TEXT, rates: TEXT, serves: TEXT },
   write: { type: "boolean" },
 } as const;
 type OptionName = keyof typeof OPTIONS;
