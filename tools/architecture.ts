@@ -100,7 +100,7 @@ function ports({ name, ports, frontends }: Service): string[] {
   if (name === "haproxy") return ["on the VIPs, the ports that are behind them"];
   return ports.map(({ clearPort, port, protocol, purpose }) => {
     const frontend = frontends?.find((each) => each.port === port);
-    const vips = frontend ? ` (${names(frontend.vips)})` : "";
+    const vips = frontend?.vips.length ? ` (${names(frontend.vips)})` : "";
     return `${port}/${protocol} ${purpose}${vips}${byTls(frontend)}${clearPort ? ` (without TLS ${clearPort})` : ""}`;
   });
 }

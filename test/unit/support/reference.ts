@@ -7,6 +7,11 @@ import { secretCatalogue } from "../../../components/config/secret-names";
 
 /** Reference documents, which docs.test.ts writes and compares. */
 
+/** What a block restarts that acts only through other options. */
+const INDIRECT: Readonly<Record<string, string>> = {
+  controllerSize: "the services whose workers or caches change",
+};
+
 /**
  * The tables of docs/options.md.
  *
@@ -23,7 +28,7 @@ export function optionsReference(
       const rows = leaves(option, "").map(([path, { description = "" }]): string[] => {
         return [`\`${path}\``, description, effects.get(`${name}.${path}`) ?? ""];
       });
-      return `## ${name}\n\n${option.description ?? ""}\n\n${optionTable(rows)}`;
+      return `## ${name}\n\n${option.description ?? ""}\n\n${optionTable(rows, INDIRECT[name])}`;
     }),
     `## Others\n\n${optionTable(others.map(([name, { description = "" }]) => [`\`${name}\``, description, effects.get(name) ?? ""]))}`,
     `## Names of secrets\n\nFor \`secretVersions\`, and the passwords also for \`secrets\`.\n\n${secretsTable()}`,
@@ -35,7 +40,7 @@ function secretsTable(): string {
   const rows = Object.entries(secretCatalogue)
     .filter(([, { kind, of }]) => of === undefined && kind !== "certificate")
     .map(([name, { fixed, kind, meaning, per }]) => [
-      `\`${name}${per === "host" ? "-HOST" : per === "name" ? "-BACKEND-OPTION" : ""}\``,
+      `\`${name}${per === "host" ? "-HOST" : per === "name" ? (name === "volume" ? "-BACKEND-OPTION" : "-NAME") : ""}\``,
       kind === "password" ? kind : "key",
       fixed ? `${meaning}. Only a new seed rotates it` : meaning,
     ]);
@@ -52,8 +57,8 @@ function formerTable(): string {
 }
 
 /** If a change of each option restarts the same or nothing, a sentence says so instead of a column. */
-function optionTable(rows: readonly (readonly string[])[]): string {
-  const [restarted = "nothing", ...others] = new Set(
+function optionTable(rows: readonly (readonly string[])[], otherwise = "nothing"): string {
+  const [restarted = otherwise, ...others] = new Set(
     rows.map((row) => row[2]!).filter((effect) => effect !== "nothing"),
   );
   if (others.length > 0) return table(["Option", "Meaning", "Restarts"], rows);
