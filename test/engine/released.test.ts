@@ -1,8 +1,11 @@
 import test from "ava";
+import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/drift/cloud";
+import { PACKAGE } from "../../components/core/paths";
 import { password } from "../../components/secrets";
+import { nameOf, parsePlan } from "../../plan/plan";
 import { SEED } from "../fixtures/config/fixtures";
 import { losses } from "./released/judge";
-import { readRecording, type Recording, STACK } from "./released/site";
+import { readRecording, type Recording, Site, STACK } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
 
@@ -34,6 +37,20 @@ for (const [commit, harmless] of Object.entries(RELEASES)) {
     });
   }
 }
+
+test.serial("drift can preview the cloud's resources while steps await their bundle", async (t) => {
+  const [recording, site] = [readRecording("58e6c2a-lab"), new Site(PACKAGE)];
+  t.teardown(() => {
+    site.close();
+  });
+  await site.restore(recording);
+  const resources = resourcesOf(recording.state.deployment.resources);
+  const { steps } = await previewOf(resources, async (flags) =>
+    parsePlan(await site.pulumi("preview", "--json", ...flags)),
+  );
+  t.true(steps.some(({ op, urn }) => `${op} ${nameOf(urn)}` === "delete nova-compute-start-cmp1"));
+  t.deepEqual(findingsInCloud({ steps }, resources), []);
+});
 
 test.serial(
   "a plan that loses a host, a disk, a subnet, a secret or an output is refused",

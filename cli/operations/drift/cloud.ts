@@ -28,14 +28,29 @@ export async function scanApi(
   resources: readonly ResourceState[],
 ): Promise<HostScan> {
   return timed("cloud", resources.length, async () => {
-    const plan = await previewed([
-      "--refresh",
-      "--stack",
-      stack,
-      ...targeting("--target", resources),
-    ]);
+    const plan = await previewOf(resources, (flags) =>
+      previewed(["--refresh", "--stack", stack, ...flags]),
+    );
     return { findings: findingsInCloud(plan, resources) };
   });
+}
+
+/**
+ * A preview of these resources. Pulumi also wants to be given what depends on them and is no longer in the program, such as the steps of a
+ * removed host, or those that move into a bundle. Only its error names those.
+ */
+export async function previewOf(
+  resources: readonly { readonly urn: string }[],
+  preview: (flags: readonly string[]) => Promise<Plan>,
+): Promise<Plan> {
+  const flags = targeting("--target", resources);
+  try {
+    return await preview(flags);
+  } catch (error) {
+    const obsolete = [...String(error).matchAll(/Resource '(urn:\S+)' will be destroyed but/g)];
+    if (obsolete.length === 0) throw error;
+    return preview([...flags, ...obsolete.flatMap(([, urn]) => ["--target", urn!])]);
+  }
 }
 
 /**
