@@ -81,7 +81,7 @@ export class LargeSite {
     );
     this.run("pulumi", "stack", "init", STACK);
     this.run("pulumi", "config", "set", "--secret", "openstack-ha:seed", SEED);
-    this.run("pulumi", "config", "set", "--secret", "--path", BMC_PASSWORD, "of no real BMC");
+    this.run("pulumi", "config", "set", "--secret", "--path", BMC_PASSWORD, "of-no-real-BMC");
     this.run("./cloud", "certificate", "self-sign", CERTIFICATE);
   }
 

@@ -68,6 +68,7 @@ function answer(request: http.IncomingMessage, body: string): [status: number, b
   if (kind === "users" || kind === "services" || kind === "endpoints")
     return registered(method, kind, id, body);
   if (request.url?.includes("/roles/")) return [204];
+  if (request.url?.endsWith("/roles")) return [200, { roles: [{ id: "a" }, { id: "s" }] }];
   if (kind === "role_assignments") {
     const asked = new URL(request.url!, url).searchParams;
     const scope = { project: { id: asked.get("scope.project.id") } };
