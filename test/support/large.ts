@@ -64,6 +64,7 @@ export class LargeSite {
         passphrase: "of a large test",
       }),
       OPENSTACK_HA_SKIP: "precheck",
+      PULUMI_STACK: STACK,
       STACK,
     },
   };
