@@ -58,8 +58,8 @@ async function start(name: string, authorized: string): Promise<number> {
   const port = await freePort();
   const hostKey = keyPair(name).privateKey;
   // This machine may have the real ipmitool.
-  const options = `SetEnv PATH=${at("bin")}:/usr/sbin:/usr/bin:/sbin:/bin`;
-  const command = sshd(at(name), { listen: `127.0.0.1:${port}`, hostKey, authorized, options });
+  const environment = `PATH=${at("bin")}:/usr/sbin:/usr/bin:/sbin:/bin`;
+  const command = sshd(at(name), { listen: `127.0.0.1:${port}`, hostKey, authorized, environment });
   const server = spawn("setpriv", ["--pdeathsig", "KILL", ...command], {
     stdio: ["ignore", "ignore", "pipe"],
   });

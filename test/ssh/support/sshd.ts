@@ -8,6 +8,8 @@ export interface SshServer {
   readonly hostKey: string;
   /** Public keys that may log in. */
   readonly authorized: string;
+  /** More variables for its commands: `NAME=VALUE …`. */
+  readonly environment?: string;
   /** More lines of its configuration. */
   readonly options?: string;
 }
@@ -18,7 +20,7 @@ export interface SshServer {
  */
 export function sshd(
   folder: string,
-  { listen, hostKey, authorized, options }: SshServer,
+  { listen, hostKey, authorized, environment, options }: SshServer,
 ): string[] {
   const at = (name: string): string => path.join(folder, name);
   fs.mkdirSync(folder, { recursive: true });
@@ -35,7 +37,7 @@ UsePAM no
 PermitRootLogin yes
 MaxStartups 200
 LogLevel VERBOSE
-SetEnv SHLVL=2
+SetEnv SHLVL=2 ${environment ?? ""}
 ${options ?? ""}
 `,
   );
