@@ -10,7 +10,7 @@ LITTLE_PAGES=16384 QUIET_SCANS=2
 # A preview gives its memory back sooner.
 TAKEN_KIB=$((512 * 1024)) KEPT_SECONDS=90
 BUSY_PERCENT=85 SPARE_KIB=$((4 * 1024 * 1024))
-PAUSE=5
+PAUSE=5 PROCESSORS=$(nproc)
 
 scans=0 sharing=0 quiet=0 least=0 since=0 rested=0
 while sleep "$PAUSE"; do
@@ -22,7 +22,7 @@ while sleep "$PAUSE"; do
   done </proc/meminfo
   # Hundredths of a second, of all processors together.
   read -r _ _ _ _ idle _ </proc/stat
-  busy=$((100 - (idle - rested) / PAUSE / $(nproc))) rested=$idle
+  busy=$((100 - (idle - rested) / PAUSE / PROCESSORS)) rested=$idle
 
   if ((quiet > QUIET_SCANS)); then
     ((least < used)) || least=$used
