@@ -19,6 +19,7 @@ export function queueLimits(cloud: Cloud, frontend: Frontend, servers: number): 
   if (!slots) return [];
   const workers = servers * slots(cloud);
   // In an overload the workers are slow too. A longer queue would only hold requests whose clients give up.
+  // A burst still fits while a server with two workers is down.
   const short = Math.max(BURST + 2 - workers, Math.ceil(workers / 4));
   const long = 10 * Math.max(BURST, workers);
   const until = `proc.overload_${name.replaceAll("-", "_")}`;
