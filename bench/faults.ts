@@ -61,6 +61,7 @@ interface Fault {
   /** Before the first round, and after the last. */
   readonly setUp?: Action;
   readonly tearDown?: Action;
+  readonly beforeRound?: Action;
   readonly inject: Action;
   /** In place of what didn't heal. */
   readonly undo?: Action;
@@ -352,10 +353,12 @@ async function faults(lab: Lab): Promise<Fault[]> {
     {
       name: "the disk of the controller that writes to the database is full",
       heals: "the others take over",
-      on: WRITER,
+      // Always the same host: another becomes the writer whenever this one changes its disk or fails.
+      on: "broker",
       seconds: 90,
       setUp: disk("own"),
       tearDown: disk("shared"),
+      beforeRound: shell(`mariadb -e "UPDATE openstack_ha.writer SET name = '$(hostname)'"`),
       inject: disk("fill"),
       undo: disk("free"),
       isHardware: true,
@@ -459,6 +462,7 @@ async function main(): Promise<void> {
       try {
         while (rounds.length < Number(option("rounds", "1"))) {
           await moveTo(hit!, lab, servers, pinged);
+          await prepare(lab, fault, fault.beforeRound);
           await untilCalm();
           const round = await measure(lab, fault, servers, pinged, writes);
           rounds.push(round);
