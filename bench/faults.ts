@@ -458,11 +458,11 @@ async function main(): Promise<void> {
     await writes.start();
     for (const fault of chosen) {
       const rounds: Round[] = [];
-      await prepare(lab, fault, fault.setUp);
+      await prepare(lab, fault, pinged, fault.setUp);
       try {
         while (rounds.length < Number(option("rounds", "1"))) {
           await moveTo(hit!, lab, servers, pinged);
-          await prepare(lab, fault, fault.beforeRound);
+          await prepare(lab, fault, pinged, fault.beforeRound);
           await untilCalm();
           const round = await measure(lab, fault, servers, pinged, writes);
           rounds.push(round);
@@ -471,7 +471,7 @@ async function main(): Promise<void> {
           );
         }
       } finally {
-        await prepare(lab, fault, fault.tearDown);
+        await prepare(lab, fault, pinged, fault.tearDown);
       }
       const row = summary(fault, rounds);
       table.row(...row);
@@ -480,20 +480,20 @@ async function main(): Promise<void> {
   });
 }
 
-async function prepare(lab: Lab, fault: Fault, action?: Action): Promise<void> {
+async function prepare(lab: Lab, fault: Fault, server: Guest, action?: Action): Promise<void> {
   if (!action) return;
-  await action(lab, await victim(lab, fault));
+  await action(lab, await victim(lab, fault, server));
   await untilHealthy(lab, 600);
 }
 
-async function victim(lab: Lab, { on }: Fault): Promise<HostConfig> {
+async function victim(lab: Lab, { on }: Fault, server: Guest): Promise<HostConfig> {
   if (on === "compute") return hostsWith(lab.cloud, "compute")[0]!;
   if (on === "broker") return hostsWith(lab.cloud, "controller")[0]!;
   if (typeof on === "object")
     return eventually(`a host where this succeeds: ${on.leads}`, 60, () =>
       Promise.any(lab.cloud.hosts.map((host) => shell(on.leads)(lab, host).then(() => host))),
     );
-  const name = await (on === "gateway" ? gateway(lab) : vipHolder(lab));
+  const name = await (on === "gateway" ? gateway(lab, server) : vipHolder(lab));
   return lab.cloud.hosts.find((host) => host.name === name)!;
 }
 
@@ -563,7 +563,7 @@ async function measure(
 ): Promise<Round> {
   // A live migration has a second, paused copy of the server on purpose.
   const canStartTwice = fault.on === "compute" && fault.heals !== MIGRATED;
-  const host = await victim(lab, fault);
+  const host = await victim(lab, fault, server);
   const window = fault.seconds ?? WINDOW_SECONDS;
   const { clients, writes } = await failoverClients(lab, fault);
   const pings = new Pinger(server.floating);
@@ -618,10 +618,14 @@ async function measure(
   };
 }
 
-/** The host that the router's packets to the external network take. */
-async function gateway(lab: Lab): Promise<string> {
+/** The host that the server's packets to the external network take. Other routers may use other hosts. */
+async function gateway(lab: Lab, { floating }: Guest): Promise<string> {
+  const api = await OpenStack.admin(lab.outputs);
+  const path = `/v2.0/floatingips?floating_ip_address=${floating}`;
+  const [address] = await api.get<{ router_id: string }[]>("network", path, "floatingips");
   const sbctl = "ovn-sbctl --no-leader-only --bare";
-  const chassis = `${sbctl} --columns=chassis find port_binding type=chassisredirect | head -n 1`;
+  const ofRouter = `'external_ids:"neutron:router_name"="${address!.router_id}"'`;
+  const chassis = `${sbctl} --columns=chassis find port_binding type=chassisredirect ${ofRouter}`;
   const [host] = hostsWith(lab.cloud, "controller");
   return (await shell(`${sbctl} --columns=hostname list chassis $(${chassis})`)(lab, host!)).trim();
 }
