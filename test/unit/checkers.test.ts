@@ -1,10 +1,11 @@
 import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
 import { COMMON_NAMESPACES } from "../../components/core/options";
+import { keyParams } from "../../components/openstack/keystone/keys";
 import { development, five, type SnapshotCloud } from "./support/clouds";
 import { Image, type Said } from "./support/image";
 import { inspect, planOf, stepsOf, type Document, type Planned } from "./support/plan";
-import { documentsOn, filesOn } from "./support/rendered";
+import { documentsOn, filesOn, labSpecs } from "./support/rendered";
 
 // The daemons' own word on what is rendered for them: a host's files are put into a baked image by the steps themselves,
 // and each daemon's parser, or the daemon, is asked about them there. To each checker a broken file is shown too.
@@ -54,6 +55,11 @@ test.before(async () => {
     ) as { addresses: Record<string, string>; role: string };
     const image = await Image.open(role);
     subjects.set(`${name} ${host}`, { plan, host, image });
+    const { steps } = labSpecs(plan).get(`lab-image-${role}`) as { steps: { stdin: string }[] };
+    const baked = packagesOf(steps.map((step) => JSON.parse(step.stdin) as Document));
+    // What only some clouds have, such as monitoring, is in no image.
+    const further = packagesOf(documentsOn(plan, host)).filter((each) => !baked.includes(each));
+    if (further.length > 0) image.install(further);
     image.must(`hostname ${host}`);
     for (const address of new Set(Object.values(addresses)))
       image.must(`ip address add ${address}/32 dev lo`);
@@ -72,6 +78,12 @@ function stdin(plan: Planned, name: string): string {
   return inspect(plan.named(name).inputs.stdin).value as string;
 }
 
+function packagesOf(documents: readonly Document[]): string[] {
+  return documents
+    .filter(({ step }) => step.stage === "install")
+    .flatMap(({ params }) => params!.packages as string[]);
+}
+
 /** The files of a step without what it does besides: there is no service manager in the image. */
 function filesOnly(document: Document): string {
   return JSON.stringify({ ...document, script: undefined });
@@ -83,15 +95,10 @@ for (const place of [...HOSTS, ...COMPUTES]) {
   const [{ name }, host] = place;
   checked(`${name} ${host}: the image has the packages of the catalogue`, (t) => {
     const { plan, image } = subjectOf(place);
-    const missing = documentsOn(plan, host)
-      .filter(({ step }) => step.stage === "install")
-      .flatMap(({ params }) => params!.packages as string[])
-      // A host installs it with Barbican.
-      .filter((each) => each !== "swtpm-tools")
-      .filter(
-        (each) =>
-          image.run(`dpkg-query -W -f '\${db:Status-Abbrev}' ${each} | grep -q ^ii`).status !== 0,
-      );
+    const missing = packagesOf(documentsOn(plan, host)).filter(
+      (each) =>
+        image.run(`dpkg-query -W -f '\${db:Status-Abbrev}' ${each} | grep -q ^ii`).status !== 0,
+    );
     t.deepEqual(missing, [], "the image is older than the catalogue: bake it again");
   });
 
@@ -211,7 +218,7 @@ grep -q '^STAT maxconns ' <<<"$answer"`);
       image.run(String.raw`
 cd /usr/lib/rabbitmq/lib/rabbitmq_server-*/plugins
 erl -noshell -pa */ebin -eval '
-  Schema = cuttlefish_schema:files(filelib:wildcard("rabbit-*/priv/schema/*.schema")),
+  Schema = cuttlefish_schema:files(filelib:wildcard("{rabbit,rabbitmq_prometheus}-*/priv/schema/*.schema")),
   Result = cuttlefish_generator:map(Schema, cuttlefish_conf:file("/etc/rabbitmq/rabbitmq.conf")),
   case Result of
     {error, Phase, {errorlist, Errors}} ->
@@ -502,8 +509,11 @@ for (const place of HOSTS) {
     const text = filesOn(plan, host).get("/etc/ceph/ceph.conf")!.content;
     const options = [...text.matchAll(/^(\w+) = (.*)$/gm)];
     t.true(options.length >= 15);
-    for (const [, name, value] of options) {
-      const section = /^(?:bluestore|osd_memory|osd_scrub)/.test(name!) ? "osd" : "global";
+    for (const { 1: name, 2: value, index } of options) {
+      const section = text
+        .slice(0, index)
+        .match(/(?<=^\[)\w+/gm)!
+        .at(-1)!;
       t.is(image.must(`ceph-conf --section ${section} --lookup ${name!}`), `${value!}\n`, name);
     }
     // Known ones: what it does not know it ignores without a word.
@@ -757,7 +767,7 @@ for i in {1..50}; do ${ask} >/dev/null && break; sleep 0.1; done`);
       const planned = /^wsrep_provider_options = "(.*)"$/m.exec(text)![1]!.split("; ");
       t.true(planned.length >= 6);
       for (const option of planned) {
-        const [key, value] = option.split("=");
+        const [key, value] = option.replace(/=ON$/, "=YES").split("=");
         t.true(variables.includes(`${key!} = ${value!};`), `${option}: ${variables}`);
       }
 
@@ -828,6 +838,7 @@ checked(
     const [, uri, agent] = /uri (\/healthcheck) hdr User-Agent (\S+)$/m.exec(
       filesOn(plan, host).get("/etc/haproxy/haproxy.cfg")!.content,
     )!;
+    image.must((keyParams("stage").token_keys as string[]).join(" "));
     // One worker is as good as many, and starts sooner.
     const said =
       image.run(`setsid ${command!} --processes 1 --cheaper 0 </dev/null >/tmp/uwsgi.log 2>&1 & pid=$!

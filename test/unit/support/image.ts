@@ -1,4 +1,4 @@
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -110,6 +110,31 @@ export class Image {
     const child = spawn("nsenter", this.entering(command));
     child.stdin.end(input);
     return child;
+  }
+
+  /** Installs packages from the machine's mirror. Only this command is on the machine's network. */
+  install(packages: readonly string[]): void {
+    const proxies = ["Acquire::http::Proxy", "Acquire::https::Proxy"];
+    const files = {
+      "/etc/apt/apt.conf.d/00proxy": execFileSync(
+        "apt-config",
+        ["dump", "--format", '%F "%v";%n', ...proxies],
+        { encoding: "utf8" },
+      ),
+      "/etc/hosts": fs.readFileSync("/etc/hosts", "utf8"),
+      "/etc/resolv.conf": fs.readFileSync("/etc/resolv.conf", "utf8"),
+    };
+    for (const [file, text] of Object.entries(files))
+      this.must(`rm -f ${file}; cat >${file}`, text);
+    const command = `export DEBIAN_FRONTEND=noninteractive
+apt-get update -qq && apt-get install -qq -y --no-install-recommends ${packages.join(" ")}`;
+    const { status, stdout } = spawnSync(
+      "nsenter",
+      this.entering(command).filter((word) => word !== "--net"),
+      { encoding: "utf8", timeout: 900_000 },
+    );
+    if (status !== 0) throw new Error(`${packages.join(", ")} can't be installed: ${stdout}`);
+    this.must(": >/etc/resolv.conf");
   }
 
   /** Starts a program of this machine on the image's loopback. It ends with the image. */
