@@ -59,10 +59,13 @@ export class Order {
     this.moves = new Moves(context, releases, this);
     for (const entry of servicesIn(context.cloud))
       for (const stage of stagesOf(entry)) this.on(stepName(entry, stage));
-    // A service that was removed stops once no HAProxy sends requests to it.
+    // A service that was removed stops once no HAProxy sends requests to it, and its host no longer checks it.
     for (const entry of removedServices(context))
       for (const host of presentHosts(hostsRunning(context, entry)))
-        this.add(entry, "stop", host, stopContent(entry), this.onAll("haproxy.start"));
+        this.add(entry, "stop", host, stopContent(entry), [
+          ...this.onAll("haproxy.start"),
+          ...this.here("exporters.start", host),
+        ]);
     this.moves.addAll();
   }
 
@@ -144,6 +147,7 @@ export class Order {
         ...here.flatMap((name) => this.here(name, host)),
         ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
         ...(stage === "start" ? this.needs(entry, host) : []),
+        ...(plan.afterCloud ? this.started(host) : []),
         ...(plan.afterCopy ? [{ copied: host }] : []),
         ...this.moves.before(entry, stage, host),
         ...halt,
@@ -161,6 +165,12 @@ export class Order {
     const others = [...steps.values()];
     for (const host of hosts) if (last(host)) add(host, others);
     return steps;
+  }
+
+  private started(host: Host): PlannedStep[] {
+    return servicesIn(this.context.cloud)
+      .filter(({ layer, stages }) => layer !== "operations" && stages.start)
+      .flatMap((entry) => this.here(stepName(entry, "start"), host));
   }
 
   /** What has to work before a service starts on a host. */
@@ -200,7 +210,8 @@ function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | u
   if (!stages.includes(stage)) return undefined;
   const waits = stages
     .slice(1, stages.indexOf(stage) + 1)
-    .some((each) => entry.needs ?? entry.upgrade ?? planOf(entry, each).afterAll);
+    .map((each) => planOf(entry, each))
+    .some(({ afterAll, afterCloud }) => entry.needs ?? entry.upgrade ?? afterAll ?? afterCloud);
   return waits ? "apply" : "prepare";
 }
 

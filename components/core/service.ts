@@ -204,6 +204,8 @@ export interface StagePlan {
   readonly after?: readonly StepName[];
   /** Steps that it waits for on all hosts. */
   readonly afterAll?: readonly StepName[];
+  /** It waits until its host has started all services but those of the layer `operations`. */
+  readonly afterCloud?: true;
   /** It waits until the release's environment is on its host. */
   readonly afterCopy?: true;
   /** Other services' steps that write files it reads: it runs again when they change. */

@@ -177,6 +177,19 @@ test("a service starts when its account and its endpoints are registered, and th
   }
 });
 
+test("a service is checked for alerts only once it has started, and Prometheus starts last", (t) => {
+  const starts = stepsOf(north).filter(({ document: { step } }) => step.stage === "start");
+  const watched = starts.filter(({ document: { step } }) =>
+    ["ceph", "cinder", "horizon", "neutron-metadata", "nova-compute"].includes(step.service),
+  );
+  t.true(watched.length > 10);
+  for (const { resource, document } of watched) {
+    const checks = `exporters-start-${document.step.host}`;
+    t.true(before(north, resource.name, checks), resource.name);
+    t.true(before(north, checks, "prometheus-start-alpha"), checks);
+  }
+});
+
 test("hosts do not wait for each other to be installed", (t) => {
   for (const { resource, document } of stepsOf(north)) {
     if (document.step.stage !== "install") continue;

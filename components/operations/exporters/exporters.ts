@@ -52,6 +52,8 @@ export const exporters: Service = {
   check,
   stages: {
     start: {
+      // The check of a service that has yet to start would cause an alert.
+      afterCloud: true,
       content: (target) => ({
         ...withParams(check(target.cloud, target.host), {
           files: [dropInPath(NAME)],

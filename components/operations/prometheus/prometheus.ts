@@ -95,8 +95,8 @@ export const prometheus: Service = {
       }),
     },
     start: {
-      // A new cloud would alert of all that has yet to start.
-      after: ["keystone.start", "horizon.start", "mariadb-exporter.start", "rabbitmq.start"],
+      // A new cloud or host would alert of all that has yet to start.
+      afterAll: ["exporters.start", "mariadb-exporter.start", "metrics-proxy.start"],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { files: FILES, page: PAGE }),
         secrets: tlsSecrets(cloud, host),
