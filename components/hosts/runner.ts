@@ -1,7 +1,15 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Secrets } from "../secrets";
-import { asRoot, FREEZE, PATCHED, RUNNER, scriptFile, sortedJson } from "../core/document";
+import {
+  asRoot,
+  FREEZE,
+  PATCHED,
+  PYTHON_PATH,
+  RUNNER,
+  scriptFile,
+  sortedJson,
+} from "../core/document";
 import { retryDroppedConnection, withMachine } from "../core/step";
 import type { Host } from "./host";
 import type { SharedTexts } from "./shared-texts";
@@ -122,6 +130,7 @@ function joinedScripts(): string {
       (name) => here("644", `/usr/local/lib/openstack-ha/${name}`, name),
     ),
     here("644", FREEZE, "freeze.py"),
+    here("644", `${PYTHON_PATH}/sitecustomize.py`, "sitecustomize.py"),
     here("755", PATCHED, "patched.py"),
     here("755", RUNNER, "step.py"),
     "finish",

@@ -3,7 +3,7 @@ import { OTHER } from "../config/secret-names";
 import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
 import type { ServiceFiles } from "../core/service";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
-import { FREEZE } from "../core/document";
+import { FREEZE, PYTHON_PATH } from "../core/document";
 import type { Host } from "../hosts/host";
 import { type IniSections, lines, MANAGED, secret } from "../core/render";
 import { hasEnvironment, prefix, programPath } from "../release/environment";
@@ -310,6 +310,7 @@ function messaging(name: string): string[] {
   const driver = "/usr/lib/python3/dist-packages/oslo_messaging/_drivers/amqpdriver.py";
   return [
     `Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=${name}`,
+    `Environment=PYTHONPATH=${PYTHON_PATH}`,
     `ExecStartPre=-+/usr/bin/sed -i "s/time.sleep(0.5)/time.sleep(0.02)/" ${driver}`,
   ];
 }

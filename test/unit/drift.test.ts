@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import test from "ava";
 import * as fc from "fast-check";
-import { FREEZE, PATCHED, RUNNER } from "../../components/core/document";
+import { FREEZE, PATCHED, PYTHON_PATH, RUNNER } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
 import { sortedJson } from "../../components/core/document";
 import { findingsInCloud } from "../../cli/operations/drift/cloud";
@@ -88,6 +88,7 @@ test("the runner is compared by the files of the script that brings it", (t) => 
         "0644",
       ]),
       [FREEZE, "0644"],
+      [`${PYTHON_PATH}/sitecustomize.py`, "0644"],
       [PATCHED, "0755"],
       [RUNNER, "0755"],
     ],

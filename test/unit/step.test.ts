@@ -1116,10 +1116,12 @@ const LIBRARY_FILES = [
   "units.sh",
   "lib.sh",
   "freeze.py",
+  "sitecustomize.py",
   "patched.py",
 ];
 const INSTALLED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(LIBRARY_FILES.map((name) => [name, `host/local/lib/openstack-ha/${name}`])),
+  "sitecustomize.py": "host/local/lib/openstack-ha/python/sitecustomize.py",
   "step.py": "host/local/sbin/openstack-ha-step",
 };
 
