@@ -38,17 +38,18 @@ class Finder:
 
     @staticmethod
     def find_spec(name: str, *_: Any) -> ModuleSpec | None:
-        spec: Any = PathFinder.find_spec(name) if name == "ssl" else None
+        spec = PathFinder.find_spec(name) if name == "ssl" else None
         if spec is None:
             return None
-        load = spec.loader.exec_module
+        loader: Any = spec.loader
+        load = loader.exec_module
 
         def load_patched(ssl: ModuleType) -> None:
             load(ssl)
             for each in ("do_handshake", "read", "send", "unwrap", "write"):
                 setattr(ssl.SSLSocket, each, clearing(getattr(ssl.SSLSocket, each), (ssl.SSLWantReadError, ssl.SSLWantWriteError)))
 
-        spec.loader.exec_module = load_patched
+        loader.exec_module = load_patched
         return spec
 
 
