@@ -1,7 +1,17 @@
 import { setTimeout } from "node:timers/promises";
 import type { ExecutionContext } from "ava";
 import { eventually } from "../../components/access/openstack";
-import { admin, bootId, cloud, deploy, healthy, ssh, stage, virsh } from "./support/suite";
+import {
+  admin,
+  authority,
+  bootId,
+  cloud,
+  deploy,
+  healthy,
+  ssh,
+  stage,
+  virsh,
+} from "./support/suite";
 import { Writer } from "./support/writer";
 
 // Pacemaker, Galera, RabbitMQ and Keystone on three virtual machines, with the timers of real servers.
@@ -16,7 +26,7 @@ async function failover(t: ExecutionContext, fail: (host: string) => unknown): P
   await healthy();
   const before = await bootIds();
   const victim = await ssh("ctl1", "crm_resource --resource vip-internal --locate --quiet");
-  const writer = new Writer(await admin());
+  const writer = new Writer(await admin(), authority());
   try {
     await writer.works();
     const began = Date.now();

@@ -4,12 +4,13 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { parseDocument } from "yaml";
 import { stackCloud } from "../../../cli/project/stack";
-import { stackOutputs } from "../../../cli/project/state";
+import { stackOutputs, stackSecrets } from "../../../cli/project/state";
 import { OpenStack } from "../../../components/access/openstack";
 import { onHost, sshConfig } from "../../../components/access/ssh";
 import { ROOT } from "../../../components/core/paths";
 import { collect } from "../../../components/core/process";
 import { keystoneUrl } from "../../../components/openstack/oslo";
+import { plainAuthorities } from "../../../components/guards/certificate";
 
 /** A suite on emulated virtual machines. It takes hours, so it goes on after the last test that passed. ../site is its hypervisor. */
 
@@ -94,11 +95,22 @@ export async function ssh(name: string, command: string, input = ""): Promise<st
 export const bootId = (host: string): Promise<string> =>
   ssh(host, "cat /proc/sys/kernel/random/boot_id");
 
-/** At the internal VIP: this process doesn't trust the certificate of the public one. */
+/** The CA of the internal APIs. */
+export const authority = (): string =>
+  plainAuthorities(stackCloud(STACK), stackSecrets(STACK), "controllers");
+
+/** At the internal VIP, whose controller the tests make fail. */
 export function admin(): Promise<OpenStack> {
   const authUrl = keystoneUrl(stackCloud(STACK), "internal");
   const password = stackOutputs(STACK).adminPassword;
-  return OpenStack.login({ authUrl, password, user: "admin", project: "admin", vip: "internal" });
+  return OpenStack.login({
+    authUrl,
+    authority: authority(),
+    password,
+    user: "admin",
+    project: "admin",
+    vip: "internal",
+  });
 }
 
 /** The steps of docs/libvirt.md. */

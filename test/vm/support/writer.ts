@@ -1,4 +1,5 @@
 import { setTimeout } from "node:timers/promises";
+import { fetchTrusting } from "../../../components/access/https";
 import type { OpenStack, Thing } from "../../../components/access/openstack";
 import { longestGap, type Sample } from "../../support/lab";
 
@@ -12,7 +13,10 @@ export class Writer {
   private readonly requests: Promise<void>[] = [];
   private readonly timer = setInterval(() => this.requests.push(this.write()), INTERVAL_MS);
 
-  constructor(private readonly api: OpenStack) {}
+  constructor(
+    private readonly api: OpenStack,
+    private readonly authority: string,
+  ) {}
 
   /** Waits until five writes that begin from now on are confirmed. */
   async works(): Promise<void> {
@@ -40,7 +44,8 @@ export class Writer {
   private async write(): Promise<void> {
     const start = Date.now();
     const region: Thing = { id: `written-${start}` };
-    const ok = await fetch(`${this.api.endpoint("identity").replace(/\/v3\/?$/, "")}/v3/regions`, {
+    const url = `${this.api.endpoint("identity").replace(/\/v3\/?$/, "")}/v3/regions`;
+    const ok = await fetchTrusting(this.authority, url, {
       method: "POST",
       headers: {
         connection: "close",
