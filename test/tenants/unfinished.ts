@@ -85,7 +85,7 @@ test.serial(
     );
     await age("nova_api.build_requests", "cinder.volumes", "cinder.workers", "heat.service");
     await onHost(
-      `rabbitmqctl purge_queue conductor && rabbitmqctl purge_queue cinder-scheduler && systemctl start ${DAEMONS}`,
+      `rabbitmqctl purge_queue conductor && rabbitmqctl purge_queue --vhost cinder cinder-scheduler && systemctl start ${DAEMONS}`,
     );
     const status = await printed("status --wait 120");
     for (const each of [id, server.id, volume.id])
