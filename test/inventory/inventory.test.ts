@@ -32,7 +32,8 @@ test.before(async () => {
   before = initialState(RACKS);
   machines = await Machines.open(RACKS, PREFIX);
   await machines.rack();
-  options = machines.inventory();
+  // A stack whose seed is set by hand doesn't get this option from its first up.
+  options = { ...machines.inventory(), security: { tls: "required" } };
   metal = new Scratch(METAL, stackFileText(options));
   for (const [name, args] of [
     ["stack", ["stack", "init"]],
