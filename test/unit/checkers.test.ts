@@ -1,10 +1,12 @@
 import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
+import { RUNNER } from "../../components/core/document";
 import { COMMON_NAMESPACES } from "../../components/core/options";
 import { keyParams } from "../../components/openstack/keystone/keys";
+import { hostImage, labHost, stdin } from "../daemons/support/planned";
 import { development, five, type SnapshotCloud } from "./support/clouds";
-import { Image, type Said } from "./support/image";
-import { inspect, planOf, stepsOf, type Document, type Planned } from "./support/plan";
+import type { Image, Said } from "./support/image";
+import { planOf, stepsOf, type Document, type Planned } from "./support/plan";
 import { documentsOn, filesOn, labSpecs } from "./support/rendered";
 
 // The daemons' own word on what is rendered for them: a host's files are put into a baked image by the steps themselves,
@@ -48,35 +50,21 @@ test.before(async () => {
     const services = options.services ? ["barbican", "heat"] : [];
     const plan = plans.get(name) ?? (await planOf({ ...options, services }, { stack }));
     plans.set(name, plan);
-    // What the lab gives a host before any step: its image, its name and its addresses.
-    const { addresses, role } = JSON.parse(
-      (inspect(plan.named(`lab-host-${host}`).inputs.environment).value as { LAB_SPEC: string })
-        .LAB_SPEC,
-    ) as { addresses: Record<string, string>; role: string };
-    const image = await Image.open(role);
+    const image = await hostImage(plan, host);
     subjects.set(`${name} ${host}`, { plan, host, image });
-    const { steps } = labSpecs(plan).get(`lab-image-${role}`) as { steps: { stdin: string }[] };
+    const { steps } = labSpecs(plan).get(`lab-image-${labHost(plan, host).role}`) as {
+      steps: { stdin: string }[];
+    };
     const baked = packagesOf(steps.map((step) => JSON.parse(step.stdin) as Document));
     // What only some clouds have, such as monitoring, is in no image.
     const further = packagesOf(documentsOn(plan, host)).filter((each) => !baked.includes(each));
     if (further.length > 0) image.install(further);
-    image.must(`hostname ${host}`);
-    for (const address of new Set(Object.values(addresses)))
-      image.must(`ip address add ${address}/32 dev lo`);
-    image.must("sh -s", stdin(plan, `base-runner-${host}`));
-    image.must(`${RUNNER} --secrets`, stdin(plan, `base-secrets-${host}`));
   }
 });
 
 test.after.always(() => {
   for (const { image } of subjects.values()) image.close();
 });
-
-const RUNNER = "/usr/local/sbin/openstack-ha-step";
-
-function stdin(plan: Planned, name: string): string {
-  return inspect(plan.named(name).inputs.stdin).value as string;
-}
 
 function packagesOf(documents: readonly Document[]): string[] {
   return documents
