@@ -302,15 +302,15 @@ export function environmentLine(cloud: Cloud): string[] {
   return hasEnvironment(cloud) ? [`Environment=VIRTUAL_ENV=${prefix(cloud)}/`] : [];
 }
 
-/**
- * What every daemon has. The queue manager knows it by its name. Debian's oslo.messaging looks for the answer to a call only twice a second,
- * and to start a server (VM) takes 20 calls. An update of the package would undo the change if it were made once.
- */
-function messaging(name: string): string[] {
+/** What the unit of every daemon has. */
+function daemonLines(name: string): string[] {
   const driver = "/usr/lib/python3/dist-packages/oslo_messaging/_drivers/amqpdriver.py";
   return [
+    // The queue manager knows it by its name.
     `Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=${name}`,
     `Environment=PYTHONPATH=${PYTHON_PATH}`,
+    // Debian's oslo.messaging looks for the answer to a call only twice a second, and to start a server (VM) takes 20 calls. An update of
+    // the package would undo the change if it were made once.
     `ExecStartPre=-+/usr/bin/sed -i "s/time.sleep(0.5)/time.sleep(0.02)/" ${driver}`,
   ];
 }
@@ -325,7 +325,7 @@ export function dropIn(name: string, command: string, ...options: readonly strin
     "[Service]",
     "ExecStart=",
     `ExecStart=${command}`,
-    ...messaging(name),
+    ...daemonLines(name),
     ...options,
   );
 }
@@ -385,7 +385,7 @@ export function daemonUnit(
     `Group=${account}`,
     `WorkingDirectory=/var/lib/${account}`,
     `ExecStart=${command}`,
-    ...messaging(name),
+    ...daemonLines(name),
     ...options,
     "Restart=always",
     "RestartSec=1",
