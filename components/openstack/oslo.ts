@@ -302,13 +302,16 @@ export function environmentLine(cloud: Cloud): string[] {
   return hasEnvironment(cloud) ? [`Environment=VIRTUAL_ENV=${prefix(cloud)}/`] : [];
 }
 
+/** The line of a unit that makes its Python load scripts/lib/sitecustomize.py. */
+export const SITECUSTOMIZE = `Environment=PYTHONPATH=${PYTHON_PATH}`;
+
 /** What the unit of every daemon has. */
 function daemonLines(name: string): string[] {
   const driver = "/usr/lib/python3/dist-packages/oslo_messaging/_drivers/amqpdriver.py";
   return [
     // The queue manager knows it by its name.
     `Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=${name}`,
-    `Environment=PYTHONPATH=${PYTHON_PATH}`,
+    SITECUSTOMIZE,
     // Debian's oslo.messaging looks for the answer to a call only twice a second, and to start a server (VM) takes 20 calls. An update of
     // the package would undo the change if it were made once.
     `ExecStartPre=-+/usr/bin/sed -i "s/time.sleep(0.5)/time.sleep(0.02)/" ${driver}`,

@@ -11,7 +11,7 @@ import { listenAddress } from "../../security/ports";
 import { sandbox } from "../../security/sandbox";
 import { offersTls, usesTls } from "../../security/stages";
 import { schemaStage } from "../api";
-import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
+import { apiHosts, apisOnly, databaseTimeout, keystoneUrl, SITECUSTOMIZE } from "../oslo";
 import { codeFolder, codeSettings, manageFile, staticFiles, staticFolder } from "./code";
 import { tempest } from "./tempest";
 
@@ -143,6 +143,7 @@ function horizonFiles(
         content: lines(
           "[Service]",
           "RuntimeDirectory=apache2 lock/apache2",
+          SITECUSTOMIZE,
           ...sandbox(cloud, "apache2", "/var/lib/openstack-dashboard", "/run/lock"),
         ),
       },

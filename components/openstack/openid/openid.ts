@@ -4,7 +4,7 @@ import { programUnit, unitPath } from "../../core/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { localUrl } from "../../core/url";
 import { sandbox } from "../../security/sandbox";
-import { KEYSTONE_PORT } from "../oslo";
+import { KEYSTONE_PORT, SITECUSTOMIZE } from "../oslo";
 import { apacheConf, AUTHORITY, DISCOVERED, discoveryUrl, loginPaths, PORT, UNIT } from "./apache";
 
 const CONF = "/etc/keystone/openid-apache.conf";
@@ -94,6 +94,7 @@ function files(cloud: Cloud, host: HostConfig): ServiceFiles {
         `RuntimeDirectory=${UNIT}`,
         // For QUOTED.apache.
         "Environment=NOTHING= LANG=C.UTF-8",
+        SITECUSTOMIZE,
         ...sandbox(cloud, "keystone"),
       ),
     },
