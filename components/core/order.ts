@@ -62,9 +62,10 @@ export class Order {
     // A service that was removed stops once no HAProxy sends requests to it, and its host no longer checks it.
     for (const entry of removedServices(context))
       for (const host of presentHosts(hostsRunning(context, entry)))
-        this.add(entry, "stop", host, stopContent(entry), [
+        this.add(entry, "stop", host, stopContent(entry, context.cloud, host), [
           ...this.onAll("haproxy.start"),
           ...this.here("exporters.start", host),
+          ...(entry.removal?.afterAll ?? []).flatMap((name) => this.onAll(name)),
         ]);
     this.moves.addAll();
   }

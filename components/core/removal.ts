@@ -1,3 +1,4 @@
+import type { Cloud, HostConfig } from "../config";
 import { SERVICES, servicesIn } from "../services";
 import type { Context } from "./deploy";
 import type { StepContent } from "./document";
@@ -15,6 +16,11 @@ export function removedServices({ cloud, journal }: Pick<Context, "cloud" | "jou
   return SERVICES.filter((each) => !present.includes(each) && wasDeployed(each));
 }
 
-export function stopContent({ ownUnits = [], units = [] }: Service): StepContent {
+export function stopContent(
+  { ownUnits = [], removal, units = [] }: Service,
+  cloud: Cloud,
+  host: Pick<HostConfig, "name">,
+): StepContent {
+  if (removal) return removal.content(cloud, host);
   return { params: { units: [...units, ...ownUnits] }, script: "lib/stop-units.sh" };
 }

@@ -294,6 +294,13 @@ export interface Service {
   readonly extraPackages?: (target: Installed) => readonly string[];
   /** Its stages after `install`, in the order in which they run. */
   readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
+  /** Its step after it was removed. Default: its units stop. */
+  readonly removal?: {
+    readonly content: (cloud: Cloud, host: Pick<Host, "name">) => StepContent;
+    readonly afterAll: readonly StepName[];
+    /** Who notices it, for the report. */
+    readonly notice: string;
+  };
 }
 
 type Installed = Pick<Target, "services"> & Partial<Pick<Target, "cloud">>;

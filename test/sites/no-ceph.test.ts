@@ -35,6 +35,13 @@ const site = new Site("localtest", {
 const FOLDER = cloudFolder(site.stack);
 const MACHINE = "10.94.0.1";
 const DIRECTORY = `ldap://${MACHINE}:3890`;
+const AUTHORITY = `.cloud/${site.stack}/company.pem`;
+const LDAP = {
+  urls: [DIRECTORY],
+  authority: AUTHORITY,
+  bindDn: `cn=keystone,${SUFFIX}`,
+  users: SUFFIX,
+};
 const ISSUER = `https://${MACHINE}:8443`;
 const KEYSTONE = "http://10.94.0.10:5000/v3";
 const CLI = `openstack --os-auth-url ${KEYSTONE} --os-project-name demo --os-project-domain-name Default network list -f value -c Name`;
@@ -87,32 +94,31 @@ test.serial("a provider port can be a Linux bridge with an address of the host",
   await site.on("cmp1", "ip link set cable0 up");
 });
 
+const id = async (kind: string, name: string): Promise<string> =>
+  (await (await site.admin()).get<Thing[]>("identity", `/${kind}?name=${name}`, kind))[0]!.id;
+
+async function addToDemo(kind: "groups" | "users", name: string, domain: string): Promise<void> {
+  const who = await id(kind, `${name}&domain_id=${await id("domains", domain)}`);
+  const role = `/projects/${await id("projects", "demo")}/${kind}/${who}/roles/${await id("roles", "member")}`;
+  await (await site.admin()).ask("PUT", "identity", role);
+}
+
 test.serial("login: the running cloud gets LDAP and OpenID", async (t) => {
   makeCertificate(FOLDER, MACHINE);
   stopDirectory = startDirectory(FOLDER, DIRECTORY);
   provider = await startProvider(FOLDER, ISSUER, `${KEYSTONE}/redirect_uri`);
   for (const name of ["ldap-bind", "openid-client"]) await site.setSecret(name, SECRET);
-  const authority = `.cloud/${site.stack}/company.pem`;
   t.is(
     await site.up({
-      ldap: { urls: [DIRECTORY], authority, bindDn: `cn=keystone,${SUFFIX}`, users: SUFFIX },
-      openid: { issuer: ISSUER, authority, clientId: "openstack", cliClientId: "cli" },
+      ldap: LDAP,
+      openid: { issuer: ISSUER, authority: AUTHORITY, clientId: "openstack", cliClientId: "cli" },
     }),
     0,
   );
   const api = await site.admin();
-  const id = async (kind: string, name: string): Promise<string> =>
-    (await api.get<Thing[]>("identity", `/${kind}?name=${name}`, kind))[0]!.id;
   const group = { name: "research", domain_id: await id("domains", "sso") };
   await ignoring(409, () => api.post("identity", "/groups", "group", { group }));
-  for (const domain of ["company", "sso"]) {
-    const members = await id("groups", `research&domain_id=${await id("domains", domain)}`);
-    await api.ask(
-      "PUT",
-      "identity",
-      `/projects/${await id("projects", "demo")}/groups/${members}/roles/${await id("roles", "member")}`,
-    );
-  }
+  for (const domain of ["company", "sso"]) await addToDemo("groups", "research", domain);
 });
 
 async function browse(t: ExecutionContext, url: string): Promise<Page> {
@@ -145,6 +151,25 @@ async function atProvider(page: Page): Promise<void> {
   await submit(page);
 }
 
+const withPassword = (password: string, command = CLI): Promise<string> =>
+  site.on(
+    "ctl",
+    `OS_PASSWORD=$(cat) ${command} --os-username member --os-user-domain-name company`,
+    password,
+  );
+
+/** A user creates one. @returns What lists the networks with it. */
+async function applicationCredential(asUser: (command: string) => Promise<string>) {
+  const made = await asUser(
+    CLI.replace(/network list.*/, `application credential create c${Date.now()} -f json`),
+  );
+  const { id, secret } = JSON.parse(
+    made.replace(/"(?:ID|Secret)"/g, (key) => key.toLowerCase()),
+  ) as { id: string; secret: string };
+  const command = `${CLI.replace(/--os-project\S+ \S+/g, "")} --os-auth-type v3applicationcredential --os-application-credential-id ${id}`;
+  return () => site.on("ctl", `OS_APPLICATION_CREDENTIAL_SECRET=$(cat) ${command}`, secret);
+}
+
 test.serial("login: LDAP in a browser and on the command line", async (t) => {
   const page = await browse(t, "http://10.94.0.10/horizon/");
   await page.select("#id_auth_type", "credentials");
@@ -153,12 +178,6 @@ test.serial("login: LDAP in a browser and on the command line", async (t) => {
   await page.screenshot({ path: path.join(FOLDER, "login.png") });
   await submit(page);
   t.regex(await textOf(page), /demo.*member.*Limit Summary/s);
-  const withPassword = (password: string): Promise<string> =>
-    site.on(
-      "ctl",
-      `OS_PASSWORD=$(cat) ${CLI} --os-username member --os-user-domain-name company`,
-      password,
-    );
   t.is(await withPassword(PASSWORD), "office");
   await stopDirectory!();
   stopDirectory = startDirectory(FOLDER, DIRECTORY);
@@ -183,17 +202,7 @@ test.serial("login: OpenID on the command line", async (t) => {
       token,
     );
   t.is(await withToken(CLI), "office");
-  const made = await withToken(
-    CLI.replace(/network list.*/, `application credential create c${Date.now()} -f json`),
-  );
-  const { id, secret } = JSON.parse(
-    made.replace(/"(?:ID|Secret)"/g, (key) => key.toLowerCase()),
-  ) as { id: string; secret: string };
-  const command = `${CLI.replace(/--os-project\S+ \S+/g, "")} --os-auth-type v3applicationcredential --os-application-credential-id ${id}`;
-  t.is(
-    await site.on("ctl", `OS_APPLICATION_CREDENTIAL_SECRET=$(cat) ${command}`, secret),
-    "office",
-  );
+  t.is(await (await applicationCredential(withToken))(), "office");
 });
 
 test.serial("login: only the provider's tokens for this cloud count", async (t) => {
@@ -219,16 +228,22 @@ test.serial("login: only the provider's tokens for this cloud count", async (t) 
   for (const end of ["", "/"]) t.false((await login("none", end, headers)).ok);
 });
 
+let withCredential: () => Promise<string>;
+
 test.serial("login: nothing has drifted, and both can be removed", async (t) => {
   t.is(await site.cloud("drift"), 0);
+  // A group's roles would end with the directory anyway.
+  await addToDemo("users", "member", "company");
+  withCredential = await applicationCredential((command) => withPassword(PASSWORD, command));
+  t.is(await withCredential(), "office");
   t.is(await site.up({ ldap: undefined, openid: undefined }), 0);
   t.is(await site.on("ctl", "systemctl show -P ActiveState keystone-openid"), "inactive");
-  await t.throwsAsync(
-    site.on(
-      "ctl",
-      `OS_PASSWORD=$(cat) ${CLI} --os-username member --os-user-domain-name company`,
-      PASSWORD,
-    ),
-    { message: /401/ },
-  );
+  await t.throwsAsync(withPassword(PASSWORD), { message: /401/ });
+  await t.throwsAsync(withCredential(), { message: /401/ });
+});
+
+test.serial("login: LDAP comes back, with its roles", async (t) => {
+  t.is(await site.up({ ldap: LDAP }), 0);
+  t.is(await withPassword(PASSWORD), "office");
+  t.is(await withCredential(), "office");
 });

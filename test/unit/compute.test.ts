@@ -14,7 +14,9 @@ test("instance HA that is switched off stops where it was deployed, and nowhere 
     const cloud = parsedCloud({ ...development.options, instanceHa: { enabled } }, "dev");
     const resources = deployed.map((name) => ({ urn: `urn::${name}`, type: "step" }));
     const journal = new Journal({ resources, pending: [] });
-    return removedServices({ cloud, journal }).map((each) => stopContent(each).params?.units);
+    return removedServices({ cloud, journal }).map(
+      (each) => stopContent(each, cloud, cloud.hosts[0]!).params?.units,
+    );
   };
   t.deepEqual(stops(false, "instance-ha-install-ctl1"), [
     ["openstack-ha-instances.service", "openstack-job-bmcs.timer"],

@@ -1,8 +1,9 @@
-import type { Cloud } from "../../config";
+import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { type IniSections, osloValues, secret } from "../../core/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { localUrl } from "../../core/url";
+import { memcachedServers } from "../../shared/memcached/memcached";
 import { KEYSTONE_PORT } from "../oslo";
 
 const FOLDER = "/etc/keystone/domains";
@@ -12,6 +13,10 @@ const check: Check = (cloud, host) => ({
   params: { domain: cloud.ldap!.domain, identity: localUrl(cloud, host, KEYSTONE_PORT, "/v3") },
   secrets: ["keystone-admin"],
   verify: ["keystone/domain.sh", "ldap/verify.sh"],
+});
+
+const caches = (cloud: Cloud, host: Pick<HostConfig, "name">): { memcached: string[] } => ({
+  memcached: memcachedServers(cloud, host).split(","),
 });
 
 /** A domain of Keystone whose users and groups are in a directory. */
@@ -51,10 +56,23 @@ export const ldap: Service = {
     },
     start: {
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { files: Object.keys(files(cloud)) }),
-        script: "ldap/start.sh",
+        ...withParams(check(cloud, host), {
+          ...caches(cloud, host),
+          files: Object.keys(files(cloud)),
+        }),
+        script: ["ldap/cache.sh", "ldap/start.sh"],
       }),
     },
+  },
+  removal: {
+    // A Keystone that still has the directory would put its users into the cache again.
+    afterAll: ["keystone.start"],
+    content: (cloud, host) => ({
+      params: caches(cloud, host),
+      script: ["ldap/cache.sh", "ldap/stop.sh"],
+    }),
+    notice:
+      "the directory's users: their logins and application credentials stop working. Their roles stay, for the day `ldap` is set again",
   },
 };
 

@@ -8,6 +8,7 @@ new_workers() {
   local since=$EPOCHSECONDS
   systemctl reload keystone.service
   wait_for 120 "new workers of Keystone" workers_since keystone.service "$since"
+  empty_cache
 }
 in_turn() { with_restart_lock new_workers; }
 reloaded keystone-ldap in_turn "${files[@]}"
