@@ -43,11 +43,13 @@ export type Effect = Pick<Event, "what" | "how" | "notice"> &
 
 export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
   const files = changedFiles(changes);
-  const alone = servicesOnOneHost(plan);
+  const installs = installsOf(plan);
+  const alone = servicesOnOneHost(installs);
+  const ended = switchedOff(installs, changes);
   const move = moveOf(changes);
   const found = changes.flatMap((change) =>
     [
-      ...removals(change, changes),
+      ...removals(change, changes, ended),
       ...(
         halts(change, move) ??
         restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>())
@@ -88,9 +90,18 @@ export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan
     .sort((a, b) => a.order - b.order || compare(a.what, b.what) || compare(a.how, b.how));
 }
 
+type Installs = readonly { readonly host: string; readonly service: string }[];
+
+/** Which hosts have which services after `up`. */
+function installsOf({ steps }: Plan): Installs {
+  return steps
+    .filter(({ urn }) => nameOf(urn).includes("-install-"))
+    .flatMap(({ newState }) => documentOf(newState)?.step ?? []);
+}
+
 // ---- What is replaced or removed --------------------------------------------------------------------------------
 
-function removals(change: Change, changes: readonly Change[]): Effect[] {
+function removals(change: Change, changes: readonly Change[], ended: readonly Service[]): Effect[] {
   const { deletedWith, host, name, op, type } = change;
   if (op === "create" || op === "update")
     return isDrain(change) ? [change.component === "ceph" ? EMPTIED : DRAINED] : [];
@@ -146,6 +157,11 @@ function removals(change: Change, changes: readonly Change[]): Effect[] {
   const removed = removedService(change, changes);
   // Its component and its account need no line: the account stays.
   if (removed) return change.before ? stopping(removed) : [];
+  const off = ended.find((each) => each.name === change.before?.step.service);
+  if (off) {
+    const notice = off.removal?.notice ?? "everyone who relies on it. Its files and data stay";
+    return [{ what: off.name, how: "stops", notice, loses: "control" }];
+  }
   if (change.forgotten) {
     return [
       {
@@ -166,6 +182,18 @@ function removedService({ before, name }: Change, changes: readonly Change[]): S
     (each) => each.op === "delete" && each.name === `registration-service-${own}`,
   );
   return leaves ? SERVICES.find((each) => each.name === own) : undefined;
+}
+
+/** The services that no host has any longer, and of which `up` stops something. */
+function switchedOff(installs: Installs, changes: readonly Change[]): Service[] {
+  return SERVICES.filter(
+    ({ name, ownUnits = [], removal, units = [] }) =>
+      (removal !== undefined || units.length + ownUnits.length > 0) &&
+      !installs.some(({ service }) => service === name) &&
+      changes.some(
+        ({ before }) => before?.step.service === name && before.step.stage === "install",
+      ),
+  );
 }
 
 function stopping({ name, panels }: Service): Effect[] {
@@ -244,10 +272,7 @@ function changedFiles(changes: readonly Change[]): Map<string, Map<string, Chang
 }
 
 /** Services whose restarts count on other hosts, and that have none. */
-function servicesOnOneHost({ steps }: Plan): Set<string> {
-  const installs = steps
-    .filter(({ urn }) => nameOf(urn).includes("-install-"))
-    .flatMap(({ newState }) => documentOf(newState)?.step ?? []);
+function servicesOnOneHost(installs: Installs): Set<string> {
   const hosts = ({ name }: Service): number =>
     new Set(installs.filter(({ service }) => service === name).map(({ host }) => host)).size;
   return new Set(

@@ -170,6 +170,15 @@ test.serial("an absent host has one row, which warns about its servers", async (
   t.notRegex(text, /is left as it is/);
 });
 
+test.serial("instance HA that is switched off has one row, which says that it stops", async (t) => {
+  const plan = await planOf((options) => {
+    set(options, "instanceHa.enabled", false);
+  });
+  const text = report(plan, { stack: STACK });
+  t.is(text.match(/`instance-ha` stops/g)?.length, 1);
+  t.notRegex(text, /is left as it is/);
+});
+
 test.serial("a drained compute host: nothing of it is left behind", async (t) => {
   const plan = await planOf((options) => {
     set(options, "hosts[4].state", "drained");

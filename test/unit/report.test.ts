@@ -320,6 +320,28 @@ test("a step that leaves the plan while its host stays is said to be left as it 
   t.regex(report({ steps: [gone] }, STACK), /nothing is undone/);
 });
 
+test("a service that is switched off is said to stop, unless another host keeps it", (t) => {
+  const without = (service: string, ...keeping: string[]) => {
+    const on = (host: string, stage: string) =>
+      update(host, { service, stage }, { service, stage });
+    const steps = [
+      ...["install", "start"].map((stage): PlanStep => {
+        const { oldState, urn } = on("ctl1", stage);
+        return { op: "delete", oldState: oldState!, urn };
+      }),
+      ...keeping.map((host): PlanStep => ({ ...on(host, "install"), op: "same" })),
+    ];
+    return eventsOf({ steps });
+  };
+  for (const service of ["backup", "cinder-backup", "instance-ha", "ldap", "openid", "prometheus"])
+    t.deepEqual(
+      without(service).map(({ how, what }) => `${what} ${how}`),
+      [`${service} stops`],
+    );
+  t.regex(without("ldap")[0]!.notice, /application credentials stop working/);
+  t.like(without("backup", "ctl2"), [{ how: "is left as it is" }]);
+});
+
 test("values that are not known are named, and the resource is there", (t) => {
   const step = update("ctl1", file("a"), file("b"));
   const unknown: PlanStep = {
