@@ -149,8 +149,10 @@ bmc_on() {
   rm -rf "$dir/state"
   mkdir -p "$dir/state"
   : >"$dir/log"
-  # A real one has its own processor.
-  detach "$cg" "$dir/log" nsenter "--net=$NETNS_FILE" -- nice -n -10 ipmi_sim -n -c "$dir/lan.conf" -f "$dir/bmc.emu" -s "$dir/state"
+  # A real one has its own processor. Beside busy hosts, this one would answer later than ipmitool waits. Where the kernel shares the
+  # cores among sessions (autogroup), nice counts only within one, so the session needs a priority too.
+  detach "$cg" "$dir/log" sh -c '[ ! -e /proc/self/autogroup ] || echo -20 >/proc/self/autogroup; exec "$@"' sh \
+    nsenter "--net=$NETNS_FILE" -- nice -n -10 ipmi_sim -n -c "$dir/lan.conf" -f "$dir/bmc.emu" -s "$dir/state"
   wait_for 10 bmc_listens "$address" "$port" ||
     die "BMC of $host: expected ipmi_sim on $address:$port within 10 s, got nothing there. Fix: see $dir/log"
 }

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as http from "node:http";
 import type { AddressInfo } from "node:net";
+import * as os from "node:os";
 import * as path from "node:path";
 import ava, { type ExecutionContext } from "ava";
 import { PACKAGE } from "../../components/core/paths";
@@ -286,6 +287,13 @@ test("a BMC switches its host off and on, and resets it", async (t) => {
     await lab.ipmi(id, "reset");
     await lab.boot(id, boot);
   }
+});
+
+test("a BMC gets the processor before the hosts", async (t) => {
+  const pid = await output("pgrep", ["--oldest", "--full", `^ipmi_sim .*/${lab.name}/hosts/h11/`]);
+  t.true(os.getPriority(Number(pid)) < os.getPriority());
+  const session = `/proc/${pid}/autogroup`;
+  if (fs.existsSync(session)) t.regex(fs.readFileSync(session, "utf8"), /nice -20$/m);
 });
 
 test("fence_ipmilan reboots a neighbour", async (t) => {
