@@ -93,10 +93,15 @@ test.serial(
     );
 
     const ports = new Set((await site.on("one", "ss -Hltn | awk '{ print $4 }'")).match(/\d+$/gm));
+    // Eight at a time: an emulated server that starts all at once can use up their time, and miss an open port.
     const open = await guests.ssh(
       server.floating,
       `for address in 9 10 11 12 13; do
-      for port in ${[...ports].join(" ")}; do (timeout 5 bash -c "exec 3<>/dev/tcp/10.92.0.$address/$port" 2>/dev/null && echo "$address:$port") & done
+      for port in ${[...ports].join(" ")}; do
+        (timeout 5 bash -c "exec 3<>/dev/tcp/10.92.0.$address/$port" 2>/dev/null && echo "$address:$port") &
+        count=$((count + 1))
+        [ $((count % 8)) != 0 ] || wait
+      done
       wait
     done`,
       600,
