@@ -1,6 +1,5 @@
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { committed } from "../../cloud/support/scratch";
 import type { Cloud } from "../../../components/config";
@@ -18,7 +17,6 @@ export class Machines {
   private readonly folder: string;
   private readonly secrets: ReadonlyMap<string, string>;
   private loop = "";
-  private packages: ChildProcess | undefined;
   private readonly hostKeys: Readonly<Record<string, string>>;
 
   private constructor(
@@ -75,36 +73,15 @@ export class Machines {
   /** Switch them on for the first time. @throws Error if that fails. */
   async rack(): Promise<void> {
     await this.pulumi("up");
-    const source = this.servePackages();
     for (const name of this.names) {
       await this.answers(name);
-      this.run(name, AS_INSTALLED + source);
+      this.run(name, AS_INSTALLED);
     }
   }
 
   /** Take them away. @throws Error if that fails. */
   async unrack(): Promise<void> {
-    this.packages?.kill();
     await this.pulumi("destroy");
-  }
-
-  /** What images of labs were made of. @returns Commands that make it a host's package source. */
-  private servePackages(): string {
-    const cache = process.env.XDG_CACHE_HOME ?? path.join(os.homedir(), ".cache");
-    const folder = path.join(cache, "openstack-ha/apt/archives");
-    const index = execFileSync("dpkg-scanpackages", ["--multiversion", "."], {
-      cwd: folder,
-      maxBuffer: 1 << 28,
-      stdio: ["ignore", "pipe", "ignore"],
-    });
-    fs.writeFileSync(path.join(folder, "Packages"), index);
-    const { management } = this.cloud.lab.machineAddresses;
-    const server = ["-m", "http.server", "--bind", management, "--directory", folder, "8099"];
-    this.packages = spawn("python3", server, { stdio: "ignore" });
-    return `rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*
-echo 'deb [trusted=yes] http://${management}:8099 ./' >/etc/apt/sources.list
-apt-get -qq update
-`;
   }
 
   close(): void {
@@ -241,11 +218,12 @@ const LISTING = `find / -xdev -path /var/log -prune -o -path /var/lib/systemd -p
 dpkg-query --show
 `;
 
-/** The provider port as docs/bare-metal.md has it, and what apt asks. */
+/** The provider port as docs/bare-metal.md has it, and the lists of the lab's package source. */
 const AS_INSTALLED = `if [[ -e /sys/class/net/prv0 ]]; then
   printf '[Match]\\nName=prv0\\n\\n[Network]\\nLinkLocalAddressing=no\\nIPv6AcceptRA=no\\nConfigureWithoutCarrier=yes\\n' \
     >/etc/systemd/network/20-prv0.network
   networkctl reload
   for i in {1..100}; do ! ip -brief link show prv0 | grep -qw UP || break; sleep 0.1; done
 fi
+apt-get -qq update
 `;
