@@ -188,7 +188,9 @@ function broker(t: ExecutionContext, data: boolean, others = ["ctl1", "ctl3"]): 
   r.write("host/definitions", JSON.stringify({ queues: [{}], policies: [] }));
   r.program(
     "rabbitmqctl",
-    `case "$*" in
+    `busy=${r.at("host/busy-at-")}$2
+if [[ -e $busy ]]; then rm "$busy"; echo " * Erlang cookie hash: x" >&2; exit 69; fi
+case "$*" in
 *"--node rabbit@ctl1"*cluster_status*) echo '${status(others.map((name) => `rabbit@${name}`))}' ;;
 *"--node rabbit@new"*cluster_status*) echo '{"disk_nodes": ["rabbit@new"], "running_nodes": ["rabbit@new"]}' ;;
 *forget_cluster_node*) echo "$*" >>${r.at("host/forgot")} ;;
@@ -223,7 +225,7 @@ esac
 const prepare = (r: Room, others = ["ctl1", "ctl3"]): SpawnSyncReturns<string> =>
   spawnSync(r.at("bin/rejoin"), ["prepare", "ctl2", ...others], { encoding: "utf8" });
 
-function brokerStep(r: Room): unknown {
+function brokerStep(r: Room, certificates: string[] = []): unknown {
   const script = readScript("rabbitmq/start.sh")
     .replace(/^units_running .*$/m, `change "started" touch ${r.at("host/started")}`)
     .replace(/^accounts_ready$/m, "");
@@ -232,7 +234,7 @@ function brokerStep(r: Room): unknown {
     params: {
       members: ["ctl1", "ctl2", "ctl3"],
       agreed: [],
-      certificates: [],
+      certificates,
       files: [],
       rejoin: r.at("bin/rejoin"),
     },
@@ -282,6 +284,34 @@ for (const [what, others, keeps] of [
     t.is(has("forgot"), !keeps);
     t.is(has("rabbitmq-disk-was-full"), keeps, "a later start repairs it");
   });
+
+serial("a broker that is too busy for rabbitmqctl is asked again", async (t) => {
+  const r = broker(t, true);
+  r.write(
+    "host/definitions",
+    JSON.stringify({ queues: [], policies: [{ vhost: "/", name: "a" }] }),
+  );
+  r.write("host/policies", "[]");
+  r.write("host/certificate", "");
+  for (const command of ["eval", "export_definitions"]) r.write(`host/busy-at-${command}`, "");
+  t.is(
+    said(await r.apply(brokerStep(r, [r.at("host/certificate")]))),
+    "changed: started, reloaded rabbitmq-certificate, no policy a",
+  );
+});
+
+serial("a check reports a broker that is down, and nothing of its accounts", async (t) => {
+  const r = broker(t, true);
+  r.program("erl_call", "exit 1");
+  r.program("rabbitmqctl", "exit 69");
+  const { differences } = JSON.parse((await r.check(brokerStep(r))).stdout) as {
+    differences: { found: string }[];
+  };
+  t.deepEqual(
+    differences.map(({ found }) => found),
+    ["started", "RabbitMQ does not answer on ctl2"],
+  );
+});
 
 serial("a policy that another host's step takes away first is gone, and no error", async (t) => {
   const r = broker(t, true);

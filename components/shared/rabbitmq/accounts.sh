@@ -3,7 +3,15 @@
 
 definitions=$STEP_DIR/definitions.json
 
-read_definitions() { rabbitmqctl --quiet export_definitions - </dev/null >"$definitions" 2>/dev/null || true; }
+export_definitions() { rabbitmqctl --quiet export_definitions - </dev/null >"$definitions"; }
+
+# Without them, an operator's account would look like a missing one of the cloud.
+read_definitions() {
+  ! export_definitions 2>/dev/null || return 0
+  # A check has already reported a broker that is down, and a repair starts it.
+  ! checking || verify >/dev/null || exit 0
+  wait_for "$START_SECONDS" "RabbitMQ to export its definitions" export_definitions
+}
 
 # password_hash SECRET: as RabbitMQ stores it: base64 of the salt (a file of four bytes) and of the SHA-256 of salt and password.
 password_hash() {

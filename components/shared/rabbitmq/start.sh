@@ -31,8 +31,10 @@ checking || fingerprint "${agreed[@]}" | write_state started/rabbitmq-cluster
 verified "$START_SECONDS"
 
 mapfile -t certificates < <(param certificates)
+# On a busy host, the node gives up on a slow handshake of rabbitmqctl.
 read_certificates() {
-  rabbitmqctl --quiet eval '[gen_server:call(Cache, {unconditionally_clear_pem_cache, self()}) || Cache <- [ssl_pem_cache, ssl_pem_cache_dist]].' </dev/null
+  wait_for "$START_SECONDS" "RabbitMQ to read its certificate" rabbitmqctl --quiet eval \
+    '[gen_server:call(Cache, {unconditionally_clear_pem_cache, self()}) || Cache <- [ssl_pem_cache, ssl_pem_cache_dist]].' </dev/null
 }
 ((${#certificates[@]} == 0)) || reloaded rabbitmq-certificate read_certificates "${certificates[@]}"
 
@@ -40,7 +42,7 @@ read_definitions
 accounts_ready
 
 # The plan has no policies: the configuration defines the queues.
-policies() { jq -r '.policies[] | [.vhost, .name] | @tsv' "$definitions" 2>/dev/null || true; }
+policies() { jq -r '.policies[] | [.vhost, .name] | @tsv' "$definitions"; }
 clear_policy() {
   rabbitmqctl --quiet clear_policy -p "$1" "$2" </dev/null && return
   # The step of another host may have been faster.
@@ -63,7 +65,7 @@ io:put_chars(atom_to_list(Members =/= [] andalso lists:all(fun(Nodes) -> lists:m
 ERLANG
   ) == true ]]
 }
-if [[ $(jq '.queues | length' "$definitions" 2>/dev/null) != 0 ]] && ! has_all_queues; then
+if [[ $(jq '.queues | length' "$definitions") != 0 ]] && ! has_all_queues; then
   missing=$(rejoin missing 2>/dev/null) || missing=
   [[ -z $missing ]] ||
     change "copies of $(wc -l <<<"$missing") queues" wait_for "$START_SECONDS" "a copy of every queue on $STEP_HOST" rejoin copy
