@@ -151,10 +151,10 @@ async function atProvider(page: Page): Promise<void> {
   await submit(page);
 }
 
-const withPassword = (password: string, command = CLI): Promise<string> =>
+const withPassword = (password: string, command = CLI, domain = "company"): Promise<string> =>
   site.on(
     "ctl",
-    `OS_PASSWORD=$(cat) ${command} --os-username member --os-user-domain-name company`,
+    `OS_PASSWORD=$(cat) ${command} --os-username member --os-user-domain-name ${domain}`,
     password,
   );
 
@@ -238,6 +238,7 @@ test.serial("login: nothing has drifted, and both can be removed", async (t) => 
   t.is(await withCredential(), "office");
   t.is(await site.up({ ldap: undefined, openid: undefined }), 0);
   t.is(await site.on("ctl", "systemctl show -P ActiveState keystone-openid"), "inactive");
+  t.is(await site.on("ctl", "ls /etc/keystone/domains"), "");
   await t.throwsAsync(withPassword(PASSWORD), { message: /401/ });
   await t.throwsAsync(withCredential(), { message: /401/ });
 });
@@ -247,3 +248,18 @@ test.serial("login: LDAP comes back, with its roles", async (t) => {
   t.is(await withPassword(PASSWORD), "office");
   t.is(await withCredential(), "office");
 });
+
+test.serial(
+  "login: with another ldap.domain, the former domain's users are locked out",
+  async (t) => {
+    t.is(await site.up({ "ldap.domain": "other" }), 0);
+    await addToDemo("users", "member", "other");
+    const inOther = await applicationCredential((command) =>
+      withPassword(PASSWORD, command, "other"),
+    );
+    t.is(await inOther(), "office");
+    t.is(await site.up({ ldap: LDAP }), 0);
+    await t.throwsAsync(inOther(), { message: /401/ });
+    t.is(await withCredential(), "office");
+  },
+);

@@ -8,6 +8,7 @@ import { KEYSTONE_PORT } from "../oslo";
 
 const FOLDER = "/etc/keystone/domains";
 const AUTHORITY = "/etc/keystone/ldap-authority.pem";
+const directories = { [FOLDER]: { group: "keystone", mode: "0750", purge: true } };
 
 const check: Check = (cloud, host) => ({
   params: { domain: cloud.ldap!.domain, identity: localUrl(cloud, host, KEYSTONE_PORT, "/v3") },
@@ -51,7 +52,7 @@ export const ldap: Service = {
       after: ["keystone.configure"],
       content: ({ cloud }) => ({
         files: files(cloud),
-        directories: { [FOLDER]: { group: "keystone", mode: "0750", purge: true } },
+        directories,
       }),
     },
     start: {
@@ -60,7 +61,7 @@ export const ldap: Service = {
           ...caches(cloud, host),
           files: Object.keys(files(cloud)),
         }),
-        script: ["ldap/cache.sh", "ldap/start.sh"],
+        script: ["ldap/users.sh", "ldap/start.sh"],
       }),
     },
   },
@@ -68,8 +69,10 @@ export const ldap: Service = {
     // A Keystone that still has the directory would put its users into the cache again.
     afterAll: ["keystone.start"],
     content: (cloud, host) => ({
+      // The domain's file has the directory's password.
+      directories,
       params: caches(cloud, host),
-      script: ["ldap/cache.sh", "ldap/stop.sh"],
+      script: ["ldap/users.sh", "ldap/stop.sh"],
     }),
     notice:
       "the directory's users: their logins and application credentials stop working. Their roles stay, for the day `ldap` is set again",
