@@ -43,7 +43,11 @@ export async function run(
     await cleanUp(await OpenStack.admin(stackOutputs(stack)), hasCompute(stackCloud(stack)));
     return 0;
   }
-  const programs = execFileSync(path.join(FILES, "install"), { encoding: "utf8" }).trim();
+  const programs = execFileSync(path.join(FILES, "install"), {
+    encoding: "utf8",
+    // The download can take minutes, and says so first.
+    stdio: ["ignore", "pipe", "inherit"],
+  }).trim();
   const folder = path.join(cloudFolder(stack), "tempest");
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (list) {
