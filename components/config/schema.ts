@@ -572,7 +572,7 @@ export const configSchema = z.strictObject({
     "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
   ),
   timeFactor: integer(1, 100, 1).describe(
-    "For slow hosts, such as emulated ones: steps, starts and requests may take so many times as long, and costly checks run less often. It also stretches instanceHa.silentSeconds, but a dead controller is noticed as soon as without it. Default 1.",
+    "For slow hosts, such as emulated ones: steps, starts and requests may take so many times as long, and checks for hung services run less often. It also stretches instanceHa.silentSeconds, but Pacemaker and Galera notice a dead controller as soon as without it. Default 1.",
   ),
   networks: z
     .strictObject({

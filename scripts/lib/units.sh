@@ -228,8 +228,8 @@ uwsgi_ini() {
 # drain_file UNIT: while it exists, uWSGI answers HAProxy's checks with 404, and HAProxy sends no new requests.
 drain_file() { printf '/run/%s.drain\n' "${1%.service}"; }
 
-# HAProxy checks an API every 2 s, and waits for its answer.
-DRAIN_SECONDS=3
+# HAProxy checks an API every 2 s, times timeFactor, and waits for its answer.
+DRAIN_SECONDS=$((3 * TIME_FACTOR))
 
 drain_units() {
   local unit

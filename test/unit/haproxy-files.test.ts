@@ -76,7 +76,9 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
           `default-server ${pace} fastinter 500ms observe layer4 error-limit 2 on-error mark-down`,
         );
       const costly = paced(`inter ${10000 * timeFactor}ms downinter ${2000 * timeFactor}ms`);
-      const observed = costly || paced("inter 2000ms");
+      const observed =
+        costly ||
+        paced(timeFactor > 1 ? `inter ${2000 * timeFactor}ms downinter 2000ms` : "inter 2000ms");
       // The dashboard is where people look for one.
       const bound = cloud.tls
         ? `bind ${vips.public}:${name === "horizon" ? 443 : port} ssl crt /etc/haproxy/certs/public.pem alpn http/1.1`

@@ -32,6 +32,19 @@ test("timeFactor stretches the limits in a step's script", async (t) => {
   t.is(await run(1), "unchanged\n--signal=KILL 3 ceph 5\n--retry 2 --max-time 10 url\n");
 });
 
+test("an API is drained for longer than HAProxy needs to check it", async (t) => {
+  for (const timeFactor of [1, 7]) {
+    const plan = await planOf({ ...readStackFile("Pulumi.controllers.yaml"), timeFactor });
+    const { content } = filesOn(plan, "ctl1").get("/etc/haproxy/haproxy.cfg")!;
+    const checkMs = Number(/^listen keystone$.*?default-server inter (\d+)ms/ms.exec(content)![1]);
+    const drain = await room(t).apply(
+      step({ step: { timeFactor }, script: "output $DRAIN_SECONDS" }),
+    );
+    t.is(checkMs, 2000 * timeFactor);
+    t.true(1000 * Number(drain.stdout.split("\n")[1]) > checkMs);
+  }
+});
+
 const clocks = (...ranges: [number, number][]) =>
   [
     ...wrongClocks(new Map(ranges.map(([least, most], i) => [`ctl${i + 1}`, { least, most }]))),

@@ -1,5 +1,4 @@
 import * as path from "node:path";
-import { hasOneController } from "../../config/availability";
 import { timeoutsOf } from "../../config/timeouts";
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, scriptFile, withParams } from "../../core/document";
@@ -198,11 +197,10 @@ function routes(cloud: Cloud, services: readonly Service[], from: Frontend): str
 function checkPace(cloud: Cloud, { costlyCheck }: Frontend): string {
   // Every 500 ms the checks took most of a core at rest.
   const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
-  // Slow hosts check less often, unless that would delay a failover.
+  // Slow hosts check less often. Requests that fail to connect still mark a dead host down at once.
   const slow = inter * cloud.timeFactor;
   if (costlyCheck) return `inter ${5 * slow}ms downinter ${slow}ms`;
-  if (hasOneController(cloud) && slow > inter) return `inter ${slow}ms downinter ${inter}ms`;
-  return `inter ${inter}ms`;
+  return slow > inter ? `inter ${slow}ms downinter ${inter}ms` : `inter ${inter}ms`;
 }
 
 function listen(

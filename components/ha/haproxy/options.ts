@@ -5,7 +5,7 @@ import type { ServiceOptions } from "../../config/service-options";
 const haproxy = z
   .strictObject({
     interMs: integer(100, 60000, 2000).describe(
-      "Milliseconds between two health checks of the database. Other services are checked every 2 s. Default 2000 (HAProxy's own).",
+      "Milliseconds between two health checks of the database. Other services are checked every 2 s, times timeFactor. Default 2000 (HAProxy's own).",
     ),
     fall: integer(1, 10, 3).describe(
       "Failed checks in a row after which HAProxy stops using a backend. Default 3 (HAProxy's own).",
