@@ -32,7 +32,7 @@ test("timeFactor stretches the limits in a step's script", async (t) => {
   t.is(await run(1), "unchanged\n--signal=KILL 3 ceph 5\n--retry 2 --max-time 10 url\n");
 });
 
-test("an API is drained for longer than HAProxy needs to check it", async (t) => {
+test.serial("an API is drained for longer than HAProxy needs to check it", async (t) => {
   for (const timeFactor of [1, 7]) {
     const plan = await planOf({ ...readStackFile("Pulumi.controllers.yaml"), timeFactor });
     const { content } = filesOn(plan, "ctl1").get("/etc/haproxy/haproxy.cfg")!;
