@@ -151,10 +151,10 @@ async function atProvider(page: Page): Promise<void> {
   await submit(page);
 }
 
-const withPassword = (password: string, command = CLI, domain = "company"): Promise<string> =>
+const withPassword = (password: string, command = CLI): Promise<string> =>
   site.on(
     "ctl",
-    `OS_PASSWORD=$(cat) ${command} --os-username member --os-user-domain-name ${domain}`,
+    `OS_PASSWORD=$(cat) ${command} --os-username member --os-user-domain-name company`,
     password,
   );
 
@@ -248,18 +248,3 @@ test.serial("login: LDAP comes back, with its roles", async (t) => {
   t.is(await withPassword(PASSWORD), "office");
   t.is(await withCredential(), "office");
 });
-
-test.serial(
-  "login: with another ldap.domain, the former domain's users are locked out",
-  async (t) => {
-    t.is(await site.up({ "ldap.domain": "other" }), 0);
-    await addToDemo("users", "member", "other");
-    const inOther = await applicationCredential((command) =>
-      withPassword(PASSWORD, command, "other"),
-    );
-    t.is(await inOther(), "office");
-    t.is(await site.up({ ldap: LDAP }), 0);
-    await t.throwsAsync(inOther(), { message: /401/ });
-    t.is(await withCredential(), "office");
-  },
-);

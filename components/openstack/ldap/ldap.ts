@@ -61,7 +61,7 @@ export const ldap: Service = {
           ...caches(cloud, host),
           files: Object.keys(files(cloud)),
         }),
-        script: ["ldap/users.sh", "ldap/start.sh"],
+        script: ["ldap/cache.sh", "ldap/start.sh"],
       }),
     },
   },
@@ -72,7 +72,7 @@ export const ldap: Service = {
       // The domain's file has the directory's password.
       directories,
       params: caches(cloud, host),
-      script: ["ldap/users.sh", "ldap/stop.sh"],
+      script: ["ldap/cache.sh", "ldap/stop.sh"],
     }),
     notice:
       "the directory's users: their logins and application credentials stop working. Their roles stay, for the day `ldap` is set again",

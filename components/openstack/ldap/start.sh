@@ -12,8 +12,6 @@ new_workers() {
 }
 in_turn() { with_restart_lock new_workers; }
 reloaded keystone-ldap in_turn "${files[@]}"
-# After a change of ldap.domain.
-lock_out "$(param domain)"
 
 # Briefly: a directory may lock an account after many wrong passwords.
 checking || wait_for 120 "a token of Keystone" as_admin
