@@ -197,7 +197,7 @@ function routes(cloud: Cloud, services: readonly Service[], from: Frontend): str
 function checkPace(cloud: Cloud, { costlyCheck }: Frontend): string {
   // Every 500 ms the checks took most of a core at rest.
   const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
-  // Slow hosts check less often. Requests that fail to connect still mark a dead host down at once.
+  // Slow hosts check less often. Two requests that fail to connect still mark a dead host down.
   const slow = inter * cloud.timeFactor;
   if (costlyCheck) return `inter ${5 * slow}ms downinter ${slow}ms`;
   return slow > inter ? `inter ${slow}ms downinter ${inter}ms` : `inter ${inter}ms`;
