@@ -14,6 +14,7 @@ import {
   vipHolder,
   printed,
 } from "../support/lab";
+import { withFewerChecks } from "../support/pace";
 import { scriptFile } from "../../components/core/document";
 import type { Frontend } from "../../components/core/service";
 import { servicesIn, servicesOf } from "../../components/services";
@@ -39,13 +40,6 @@ const STACK = "cloudtest";
 /** With what CI has no time for: `tools/test release`. */
 const release = process.env.RELEASE === "1";
 
-/** CI's machine can be so slow that a lab's frequent checks take most of it (docs/lab.md). `release` has the lab's own timers. */
-const FEWER_CHECKS = `  openstack-ha:timeFactor: 3
-  openstack-ha:corosync: { token: 3000 }
-  openstack-ha:haproxy: { interMs: 2000 }
-  openstack-ha:pacemaker: { monitorSeconds: 30 }
-`;
-
 let before: Residue;
 let scratch: Scratch;
 let lab: Lab;
@@ -53,7 +47,11 @@ let deployment: CommandLines;
 
 test.before(() => {
   before = initialState(STACK);
-  scratch = new Scratch(STACK, committed("10.82.") + (release ? "" : FEWER_CHECKS));
+  // CI's machine can be so slow that a lab's frequent checks take most of it.
+  scratch = new Scratch(
+    STACK,
+    release ? committed("10.82.") : withFewerChecks(committed("10.82.")),
+  );
   deployment = new CommandLines();
 });
 

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from "ava";
 import { eventually } from "../../components/access/openstack";
 import { PACKAGE } from "../../components/core/paths";
+import { forThisMachine } from "../support/pace";
 import { programOfGuide, Site } from "../support/site";
 
 // docs/package.md as a site follows it: npm installs the package into an empty folder, and plain pulumi builds a real lab.
@@ -13,7 +14,8 @@ async function newSite(t: ExecutionContext, source: (site: Site) => string, flag
   await site.run(`npm init -y; npm install --ignore-scripts ${source(site)}`);
   await site.run(`npx --no-install openstack-ha init -s site ${flags}`, true);
   // Beside a person's own lab.
-  site.write("Pulumi.site.yaml", site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.95."));
+  const moved = site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.95.");
+  site.write("Pulumi.site.yaml", forThisMachine(moved));
   t.teardown(async () => {
     await site.run("./cloud destroy -s site", true);
     site.remove();

@@ -5,6 +5,7 @@ import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { withoutSecrets } from "../../../cli/project/room";
 import { ROOT, cloudFolder } from "../../../components/core/paths";
+import { forThisMachine } from "../../support/pace";
 
 /** Leave the stack after the tests, and use it again in the next run. */
 const KEEP = process.env.KEEP_LAB === "1";
@@ -39,7 +40,7 @@ export class Scratch {
     const prefix = path.join(os.tmpdir(), "openstack-ha-backend-");
     this.backend = KEEP ? prefix + stack : fs.mkdtempSync(prefix);
     this.isKept = KEEP && fs.mkdirSync(this.backend, { recursive: true }) === undefined;
-    if (!this.isKept) fs.writeFileSync(this.config, text);
+    if (!this.isKept) fs.writeFileSync(this.config, forThisMachine(text));
     this.environment = {
       ...process.env,
       STACK: stack,
