@@ -3,6 +3,8 @@
 
 mapfile -t units < <(param units)
 units_disabled "${units[@]}"
+# Until a reload, `systemctl status` would still call them enabled.
+checking || systemctl daemon-reload
 for unit in "${units[@]}"; do
   state=$(systemctl is-active "$unit") || true
   [[ $state == inactive || $state == failed ]] || change "stopped $unit" systemctl stop "$unit"
