@@ -300,6 +300,26 @@ serial("a broker that is too busy for rabbitmqctl is asked again", async (t) => 
   );
 });
 
+for (const [what, answer, expected] of [
+  ["is down restarts", "exit 69", "restarts"],
+  [
+    "is too slow to answer doesn't restart",
+    "exit 124",
+    "no answer from rabbitmqctl cluster_status",
+  ],
+  [
+    "the majority needs doesn't restart",
+    `echo '{"disk_nodes": ["a", "b", "rabbit@ctl2"], "running_nodes": ["a", "rabbit@ctl2"]}'`,
+    "1 of 2 other nodes run",
+  ],
+] as const)
+  test(`a broker that ${what}`, (t) => {
+    const script = `set -euo pipefail; STEP_HOST=ctl2 STEP_STATE=/nonexistent TIME_FACTOR=1
+      param() { :; }; timeout() { ${answer}; }; units_running() { healthy && echo restarts; exit; }
+      ${readScript("rabbitmq/start.sh")}`;
+    t.is(spawnSync("bash", ["-c", script], { encoding: "utf8" }).stdout, `${expected}\n`);
+  });
+
 serial("a check reports a broker that is down, and nothing of its accounts", async (t) => {
   const r = broker(t, true);
   r.program("erl_call", "exit 1");

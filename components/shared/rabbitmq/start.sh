@@ -7,10 +7,15 @@ ready() { verify; }
 me=rabbit@$STEP_HOST
 rejoin() { "$(param rejoin)" "$1" "$STEP_HOST"; }
 
-# The cluster has a majority without this node. Where it does not answer, a restart takes nothing.
+# The cluster has a majority without this node. If the node is down, a restart takes nothing.
 healthy() {
   local status all others
-  status=$(timeout 20 rabbitmqctl --quiet --formatter json cluster_status 2>/dev/null </dev/null) || return 0
+  status=$(timeout $((20 * TIME_FACTOR)) rabbitmqctl --quiet --formatter json cluster_status 2>/dev/null </dev/null) || {
+    # A node that is only slow still counts for the majority. The watchdog ends one that hangs.
+    (($? == 124)) && ! disagrees || return 0
+    echo "no answer from rabbitmqctl cluster_status"
+    return 1
+  }
   read -r all others < <(jq -r --arg me "$me" '"\(.disk_nodes | length) \(.running_nodes - [$me] | length)"' <<<"$status")
   ((all < 2 || 2 * others > all)) || {
     echo "$others of $((all - 1)) other nodes run"
