@@ -1,5 +1,6 @@
 import test from "ava";
 import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/drift/cloud";
+import { previewPlan } from "../../cli/operations/drift/repair";
 import { PACKAGE } from "../../components/core/paths";
 import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
@@ -45,11 +46,18 @@ test.serial("drift can preview the cloud's resources while steps await their bun
   });
   await site.restore(recording);
   const resources = resourcesOf(recording.state.deployment.resources);
-  const { steps } = await previewOf(resources, async (flags) =>
-    parsePlan(await site.pulumi("preview", "--json", ...flags)),
-  );
+  const preview = async (flags: readonly string[]) =>
+    parsePlan(await site.pulumi("preview", "--json", ...flags));
+  const { steps } = await previewOf(resources, preview);
   t.true(steps.some(({ op, urn }) => `${op} ${nameOf(urn)}` === "delete nova-compute-start-cmp1"));
   t.deepEqual(findingsInCloud({ steps }, resources), []);
+  const repairs = resources.map(({ urn }) => ({ name: nameOf(urn), urn, why: "it is gone" }));
+  await t.throwsAsync(
+    previewPlan(STACK, resources, { left: [], resources: repairs, steps: [] }, preview),
+    {
+      message: /^the repair would also delete \S+-cmp1\. Fix: run `\.\/cloud up` first$/,
+    },
+  );
 });
 
 test.serial(

@@ -36,9 +36,14 @@ export async function scanApi(
 }
 
 /**
- * A preview of these resources. Pulumi also wants to be given what depends on them and is no longer in the program, such as the steps of a
- * removed host, or those that move into a bundle. Only its error names those.
+ * Pulumi also wants to be given what depends on its targets and is no longer in the program, such as the steps of a removed host, or
+ * those that move into a bundle. Only its error names those.
  */
+export function obsoleteIn(error: unknown): string[] {
+  return String(error).match(/(?<=Resource ')urn:\S+(?=' will be destroyed but)/g) ?? [];
+}
+
+/** A preview of these resources, and of what is obsolete. */
 export async function previewOf(
   resources: readonly { readonly urn: string }[],
   preview: (flags: readonly string[]) => Promise<Plan>,
@@ -47,9 +52,9 @@ export async function previewOf(
   try {
     return await preview(flags);
   } catch (error) {
-    const obsolete = [...String(error).matchAll(/Resource '(urn:\S+)' will be destroyed but/g)];
+    const obsolete = obsoleteIn(error);
     if (obsolete.length === 0) throw error;
-    return preview([...flags, ...obsolete.flatMap(([, urn]) => ["--target", urn!])]);
+    return preview([...flags, ...obsolete.flatMap((urn) => ["--target", urn])]);
   }
 }
 

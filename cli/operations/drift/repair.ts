@@ -1,5 +1,5 @@
 import { BLINDED, nameOf, type Plan, type ResourceState } from "../../../plan/plan";
-import { previewed, targeting } from "./cloud";
+import { obsoleteIn, previewed, targeting } from "./cloud";
 import type { Repair, RepairPlan } from "./plan";
 import { applyOnHost } from "../../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../../components/config";
@@ -23,12 +23,23 @@ export async function previewPlan(
   stack: string,
   state: readonly ResourceState[],
   plan: RepairPlan,
+  preview = (flags: readonly string[]): Promise<Plan> => previewed(["--stack", stack, ...flags]),
 ): Promise<void> {
+  if (plan.resources.length) await preview(targeting("--target", plan.resources)).catch(explain);
   const steps = plan.steps.filter(({ bundled }) => !bundled);
   if (!steps.length) return;
-  const previewedPlan = await previewed(["--stack", stack, ...replacing(steps)]);
+  const previewedPlan = await preview(replacing(steps)).catch(explain);
   const problem = previewProblem(previewedPlan, state, plan);
   if (problem !== undefined) throw new Error(problem);
+}
+
+function explain(error: unknown): never {
+  const [obsolete] = obsoleteIn(error);
+  throw obsolete ? new Error(wouldAlso("delete", obsolete)) : error;
+}
+
+function wouldAlso(op: string, urn: string): string {
+  return `the repair would also ${op} ${nameOf(urn)}. Fix: run \`./cloud up\` first`;
 }
 
 /** Why a repair would do something else than it says. */
@@ -41,8 +52,7 @@ export function previewProblem(
   const applied = new Map(state.map((each) => [withinCloud(each.urn), each]));
   for (const { op, urn, newState } of steps) {
     if (op === "same" || newState?.type === CLOUD) continue;
-    if (!wanted.has(withinCloud(urn)))
-      return `the repair would also ${op} ${nameOf(urn)}. Fix: run \`./cloud up\` first`;
+    if (!wanted.has(withinCloud(urn))) return wouldAlso(op, urn);
     const planned = newState?.inputs?.stdin;
     if (planned === undefined || planned === BLINDED) continue;
     if (planned !== applied.get(withinCloud(urn))?.inputs?.stdin) {
