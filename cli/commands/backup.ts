@@ -61,9 +61,14 @@ async function printList(repository: Repository): Promise<void> {
   const rows = [];
   for (const [what, file] of Object.entries({ state: STATE, "control plane": CONTROL_PLANE }))
     rows.push(
-      ...(await repository.snapshots(file)).map(({ id, time }) => [id.slice(0, 8), time, what]),
+      ...(await repository.snapshots(file)).map(({ id, release = "", time }) => [
+        id.slice(0, 8),
+        time,
+        what,
+        release,
+      ]),
     );
-  console.log(columns([["id", "time", "of"], ...rows]).join("\n"));
+  console.log(columns([["id", "time", "of", "release"], ...rows]).join("\n"));
 }
 
 /** As its timer does: on all controllers, of which one does the work. */

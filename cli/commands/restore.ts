@@ -5,7 +5,7 @@ import { needHostFiles, sshConfig } from "../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../components/config";
 import { pulumi } from "../../components/core/pulumi";
 import { knownHosts } from "../../components/guards/host-life";
-import { restoreObjections } from "../../components/guards/restore";
+import { checkBackup, restoreObjections } from "../../components/guards/restore";
 import { skipping } from "../../components/guards/skip";
 import type { SavedState } from "../../components/guards/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
@@ -46,9 +46,10 @@ export async function run(
   if (knownHosts(resources).length === 0)
     throw new Error("the stack's state has no cloud. Fix: ./cloud restore --state");
 
-  const { id, time } = await repository.find(CONTROL_PLANE, name);
+  const snapshot = await repository.find(CONTROL_PLANE, name);
+  const { id, time } = snapshot;
   console.log(`Reading the backup ${id.slice(0, 8)} of ${time}`);
-  await repository.read(id, CONTROL_PLANE);
+  await checkBackup(cloud, repository, snapshot);
   if (!fs.existsSync(sshConfig(stack))) writeCredentials(cloud, stackOutputs(stack));
   const controllers = hostsWith(cloud, "controller");
   const objections = await restoreObjections(cloud, controllers);

@@ -4,13 +4,22 @@ import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../config";
 import { collect } from "../core/process";
 import { BACKUP_SECONDS } from "../operations/backup/backup";
-import { repositoryFiles } from "../operations/backup/repository";
+import { RELEASE_TAG, repositoryFiles } from "../operations/backup/repository";
 import { plainSecret } from "../secrets";
 
 export interface Snapshot {
   readonly id: string;
   /** In UTC, for a person. */
   readonly time: string;
+  /** Of OpenStack, if the snapshot names it. */
+  readonly release: string | undefined;
+}
+
+/** As `restic snapshots` lists it. */
+interface Listed {
+  readonly id: string;
+  readonly time: string;
+  readonly tags?: readonly string[];
 }
 
 /** The backups, as this machine reads them when no controller is left. It never writes there. */
@@ -32,10 +41,11 @@ export class Repository {
       ["snapshots", "--json", "--host", this.cloud.stack, "--path", `/${file}`],
       "check that this machine reaches it, or name another way with --from",
     );
-    return ((JSON.parse(text) as Snapshot[] | null) ?? [])
+    return ((JSON.parse(text) as Listed[] | null) ?? [])
       .sort((a, b) => Date.parse(a.time) - Date.parse(b.time))
-      .map(({ id, time }) => ({
+      .map(({ id, tags = [], time }) => ({
         id,
+        release: releaseIn(tags),
         time: new Date(time).toISOString().replace(/T(.{8}).*/, " $1 UTC"),
       }));
   }
@@ -100,4 +110,10 @@ export class Repository {
       remove();
     }
   }
+}
+
+/** An operator may have added other tags. */
+function releaseIn(tags: readonly string[]): string | undefined {
+  const pattern = new RegExp(`^${RELEASE_TAG}\\d{4}\\.\\d$`);
+  return tags.find((tag) => pattern.test(tag))?.slice(RELEASE_TAG.length);
 }

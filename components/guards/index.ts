@@ -34,7 +34,7 @@ import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
 import { lostSeed, PHASE, REFUSED } from "./messages";
 import { precheck, table as findingsTable } from "./precheck";
 import { releaseChange, releaseRefusals } from "./release";
-import { restoreObjections } from "./restore";
+import { checkBackup, restoreObjections } from "./restore";
 import { Rollout } from "./rollout";
 import { violations } from "./rules";
 import { securityLines, securityRefusals } from "./security";
@@ -247,8 +247,10 @@ export class Guards {
     refuse(await restoreObjections(cloud, restored));
     if (!this.runs("backup")) return;
     status(`${PHASE}read the backup`);
-    await new Repository(cloud, secrets)
-      .read(cloud.backup!.restore!.id, CONTROL_PLANE)
+    const repository = new Repository(cloud, secrets);
+    await repository
+      .find(CONTROL_PLANE, cloud.backup!.restore!.id)
+      .then((snapshot) => checkBackup(cloud, repository, snapshot))
       .catch((error: unknown) => {
         refuse([(error as Error).message]);
       });

@@ -1,7 +1,23 @@
+import type { Repository, Snapshot } from "../access/repository";
 import { isLost, onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
+import { CONTROL_PLANE } from "../operations/backup/repository";
 import { losesAllMonitors } from "../operations/restore/restore";
 import { storingHosts } from "../shared/ceph-client/ceph-client";
+import { skipped } from "./skip";
+
+/** @throws Error if the backup is damaged, or has the schemas of another release than the new controllers would run. */
+export async function checkBackup(
+  cloud: Cloud,
+  repository: Repository,
+  { id, release = cloud.release }: Snapshot,
+): Promise<void> {
+  if (release !== cloud.release && !skipped().includes("backup-release"))
+    throw new Error(
+      `the backup ${id.slice(0, 8)}: expected OpenStack ${cloud.release}, as in the stack file, got ${release}. Fix: choose another from ./cloud backup --list, or see "A backup of another release" in docs/backup.md`,
+    );
+  await repository.read(id, CONTROL_PLANE);
+}
 
 /** Reasons not to reinstall these controllers from a backup. */
 export async function restoreObjections(

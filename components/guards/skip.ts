@@ -9,6 +9,7 @@ export const SKIPPABLE = [
   "policies",
   "precheck",
   "backup",
+  "backup-release",
   "updates",
   "health",
   "first-server",

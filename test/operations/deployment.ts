@@ -132,7 +132,7 @@ test.serial("deploy: a backup proves itself, and status says so", async (t) => {
     await printed("status"),
     /^Last good backup: \d+ min ago\. Restored and checked: \d+ min ago\.$/m,
   );
-  t.regex(await printed("backup --list"), /UTC +state\n.*UTC +control plane/);
+  t.regex(await printed("backup --list"), /UTC +state\n.*UTC +control plane +2025\.1/);
 });
 
 test.serial("deploy: compute hosts get the time from a controller", async (t) => {

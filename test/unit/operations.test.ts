@@ -5,11 +5,13 @@ import { requestId } from "../../cli/operations/request";
 import { hostUpdate } from "../../cli/operations/survey";
 import { differenceLines } from "../../cli/operations/younger";
 import type { Role } from "../../components/config";
+import { DEBIANS_RELEASE, RELEASES } from "../../components/config/release";
 import { restoreOf } from "../../components/config/restore";
 import { scriptFile } from "../../components/core/document";
 import { healthTable } from "../../components/guards/health-table";
 import { hostLife } from "../../components/guards/host-life";
 import { inOrder } from "../../components/guards/rollout";
+import { commandFiles, ENVIRONMENTS } from "../../components/release/environment";
 import { servicesOf } from "../../components/services";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
@@ -70,6 +72,20 @@ for (const [what, days, expected] of [
     );
     t.is(status, 0);
     t.is(/^attention\tcapacity\t(.*)/m.exec(stdout)?.[1], expected);
+  });
+
+for (const release of RELEASES)
+  test(`a backup names ${release} while Keystone runs it, whatever is planned`, async (t) => {
+    const here = room(t);
+    const [command] = Object.values(commandFiles({ ...cloud, release }, ["keystone-manage"]));
+    here.write("bin/keystone-manage", command!.content, 0o755);
+    const { stdout } = await here.apply(
+      step({
+        params: { debians_release: DEBIANS_RELEASE, environments: ENVIRONMENTS },
+        script: `${here.usePrograms}run_job() { output "$(running_release)"; }\n${scriptFile("backup/take.sh")}`,
+      }),
+    );
+    t.true(stdout.split("\n").includes(release), stdout);
   });
 
 test("a request's id is taken as clients print it, and nothing else reaches a shell", (t) => {

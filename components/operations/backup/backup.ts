@@ -1,11 +1,13 @@
+import { DEBIANS_RELEASE } from "../../config/release";
 import { type Check, withParams } from "../../core/document";
 import { type Job, jobFiles, jobFolder, scriptsOf, timersOf } from "../../core/jobs";
 import { MANAGED } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { ENVIRONMENTS } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { keyOf } from "../../shared/ceph-client/ceph-client";
 import { operations } from "./operations";
-import { CONTROL_PLANE, repositoryFiles, RESTIC } from "./repository";
+import { CONTROL_PLANE, RELEASE_TAG, repositoryFiles, RESTIC } from "./repository";
 
 const FOLDER = "/etc/openstack-ha/backup";
 const TIMERS = timersOf("backup", "backup-check");
@@ -76,10 +78,13 @@ function jobs(target: Target): ServiceFiles {
     stage,
     scripts: ["backup/job.sh", `backup/${stage}.sh`],
     params: {
+      debians_release: DEBIANS_RELEASE,
+      environments: ENVIRONMENTS,
       file: CONTROL_PLANE,
       keep_days: keepDays,
       keep_weeks: keepWeeks,
       parts: scripts.map((name) => `${jobFolder("backup")}/${name}`),
+      release_tag: RELEASE_TAG,
       tables: parts.flatMap(({ tables = [] }) => tables),
     },
     timeout: BACKUP_SECONDS,

@@ -6,6 +6,9 @@ import { secret } from "../../core/render";
 export const CONTROL_PLANE = "control-plane.mbstream";
 export const STATE = "state.json";
 
+/** A snapshot of the control plane has a tag of this and OpenStack's release. */
+export const RELEASE_TAG = "openstack-";
+
 /** restic with the repository's settings, on a controller. */
 export const RESTIC = "/usr/local/sbin/openstack-ha-restic";
 

@@ -1,6 +1,9 @@
 # shellcheck shell=bash disable=SC2154
 # backup, hourly: one stream with all databases and the services' other parts. If the stream fails, restic keeps no snapshot.
 
+# By Keystone, which switches first. The planned release would be wrong for the backup before an upgrade.
+running_release() { grep -oP "$(param environments)/\K[\d.]+" "$(command -v keystone-manage)" || param debians_release; }
+
 take() {
   local table
   each_part save
@@ -12,7 +15,7 @@ take() {
   sql "SET GLOBAL wsrep_desync = ON"
   cd "$WORK" || return
   tar -c -f openstack-ha.tar -C "$PARTS" .
-  openstack-ha-restic backup --quiet --stdin-filename "$(param file)" --stdin-from-command -- \
+  openstack-ha-restic backup --quiet --tag "$(param release_tag)$(running_release)" --stdin-filename "$(param file)" --stdin-from-command -- \
     sh -c 'mbstream -c openstack-ha.tar && mariadb-backup --backup --user=root --galera-info --stream=mbstream --target-dir=.'
   [[ -z $lacking ]] || fail "it has the databases, but lacks:$lacking"
 }
