@@ -10,6 +10,7 @@ import { knownHosts, sshConfig } from "../../../components/access/credentials";
 import { Project } from "../../engine/support/engine";
 import { type Options, optionsOf, parsedCloud, SEED } from "../../fixtures/config/fixtures";
 import { ROOT } from "../../../components/core/paths";
+import { forThisMachine } from "../../support/pace";
 
 /** Bare metal for a test: the lab hosts of a stack that deploys nothing on them. */
 export class Machines {
@@ -44,7 +45,7 @@ export class Machines {
 
   /** Those of the development stack, under addresses of their own, by a program that makes nothing else. */
   static async open(stack: string, prefix: string): Promise<Machines> {
-    const options = optionsOf(committed(prefix));
+    const options = optionsOf(forThisMachine(committed(prefix)));
     const project = await Project.open(stack);
     fs.rmSync(path.join(project.work, "index.ts"));
     fs.writeFileSync(
