@@ -300,26 +300,6 @@ serial("a broker that is too busy for rabbitmqctl is asked again", async (t) => 
   );
 });
 
-for (const [what, answer, expected] of [
-  ["is down restarts", "exit 69", "restarts"],
-  [
-    "is too slow to answer doesn't restart",
-    "exit 124",
-    "no answer from rabbitmqctl cluster_status",
-  ],
-  [
-    "the majority needs doesn't restart",
-    `echo '{"disk_nodes": ["a", "b", "rabbit@ctl2"], "running_nodes": ["a", "rabbit@ctl2"]}'`,
-    "1 of 2 other nodes run",
-  ],
-] as const)
-  test(`a broker that ${what}`, (t) => {
-    const script = `set -euo pipefail; STEP_HOST=ctl2 STEP_STATE=/nonexistent TIME_FACTOR=1
-      param() { :; }; timeout() { ${answer}; }; units_running() { healthy && echo restarts; exit; }
-      ${readScript("rabbitmq/start.sh")}`;
-    t.is(spawnSync("bash", ["-c", script], { encoding: "utf8" }).stdout, `${expected}\n`);
-  });
-
 serial("a check reports a broker that is down, and nothing of its accounts", async (t) => {
   const r = broker(t, true);
   r.program("erl_call", "exit 1");
@@ -837,6 +817,16 @@ test("a RabbitMQ node restarts while the others have the majority of the cluster
   t.regex(await may(3, "ctl1", "ctl2", "ctl3"), /^unchanged/);
   t.regex(await may(3, "ctl1", "ctl2"), /1 of 2 other nodes run/);
   t.regex(await may(5, "ctl1", "ctl2", "ctl3", "ctl4"), /^unchanged/);
+});
+
+test("a RabbitMQ node that is down restarts, and one that is too slow to answer doesn't", async (t) => {
+  const r = room(t);
+  const may = (status: number): Promise<string> => {
+    r.program("rabbitmqctl", `exit ${status}`);
+    return restarts(r, "rabbitmq", { agreed: [], members: ["ctl1", "ctl2", "ctl3"] });
+  };
+  t.regex(await may(69), /^unchanged/);
+  t.regex(await may(124), /no answer from rabbitmqctl cluster_status/);
 });
 
 test("OVN's databases restart while those of the others have the majority", async (t) => {
