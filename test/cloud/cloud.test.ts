@@ -44,6 +44,8 @@ let before: Residue;
 let scratch: Scratch;
 let lab: Lab;
 let deployment: CommandLines;
+/** Of the server `web`. Several tests share it, because an emulated one takes minutes to boot. */
+let floating: string;
 
 test.before(() => {
   before = initialState(STACK);
@@ -175,6 +177,7 @@ test.serial("fencing gives up on a Redfish BMC that doesn't answer", async (t) =
 test.serial("launch boots a server, and prints a command that logs in", async (t) => {
   t.timeout(15 * 60_000);
   const [, login] = /^log in +ssh (.*)/m.exec(await printed("launch web"))!;
+  floating = login!.split("@")[1]!;
   const unknownHost = "-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null";
   t.is(await run("ssh", `${unknownHost} ${login!} id -un`.split(" "), 120), "debian\n");
 });
@@ -194,8 +197,11 @@ test.serial(
   async (t) => {
     t.timeout(10 * 60_000);
     t.is(lab.cloud.security.tls, "required");
-    for (const host of lab.cloud.hosts)
-      t.deepEqual((await socketsOf(lab, host)).wrong, [], host.name);
+    await Promise.all(
+      lab.cloud.hosts.map(async (host) => {
+        t.deepEqual((await socketsOf(lab, host)).wrong, [], host.name);
+      }),
+    );
   },
 );
 
@@ -222,7 +228,6 @@ if (release) {
 test.serial("the daily commands of the documents work", async (t) => {
   t.timeout(15 * 60_000);
   for (const [command, expected] of Object.entries({
-    "launch web --delete": /^web is deleted$/m,
     "status --wait 180": /all \d+ checks passed/,
     "logs ctl1 nova": /nova-/,
     "ssh ctl1 pcs status": /Online: \[ ctl1 ctl2 ctl3 \]/,
@@ -331,11 +336,9 @@ test.serial(
   "a host with control plane, gateway and disk loses power: the cloud is healthy again, and a volume readable",
   async (t) => {
     t.timeout(25 * 60_000);
-    const volume = await WrittenVolume.create(
-      lab,
-      await OpenStack.admin(lab.outputs),
-      release ? "encrypted" : undefined,
-    );
+    const guests = await launched();
+    const web = { ...(await guests.find("web"))!, floating };
+    const volume = await WrittenVolume.create(lab, guests, web, release ? "encrypted" : undefined);
     t.true(await volume.isReadable());
     if (release) t.false(await volume.isInClearText());
     const victim = await vipHolder(lab);
@@ -347,9 +350,16 @@ test.serial(
     t.notRegex(status, /2 of 3|2 members/, "no result from the time of the failure");
     t.is(await fencings(lab, witness, victim), 1);
     t.true(await volume.isReadable());
-    await volume.remove();
   },
 );
+
+test.serial("launch deletes its server, and its volume and network can be removed", async (t) => {
+  t.timeout(10 * 60_000);
+  t.regex(await printed("launch web --delete"), /^web is deleted$/m);
+  const guests = await launched();
+  await eventually("no server web", 120, async () => !(await guests.find("web")) || undefined);
+  await guests.clear();
+});
 
 if (release) {
   test.serial("a compute host is replaced", async (t) => {
@@ -381,6 +391,12 @@ test.serial("destroy leaves nothing but the cache", async (t) => {
   t.is(await scratch.cloud("destroy"), 0);
   t.deepEqual(machineState(STACK), before);
 });
+
+/** What `launch` has created. */
+async function launched(): Promise<Guests> {
+  const keys = path.join(cloudFolder(STACK), "servers");
+  return new Guests(await OpenStack.admin(lab.outputs), "launched", keys);
+}
 
 function sql(text: string): Promise<string> {
   return onHost(STACK, lab.cloud.hosts[0]!, `mariadb -BN -e '${text}'`, { limitSeconds: 20 });

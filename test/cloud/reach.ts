@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Lab } from "../support/lab";
+import { connected, connecting } from "./support/connections";
 import { Guests } from "../../components/access/guests";
 import { onHost } from "../../components/access/ssh";
 import { type Json, OpenStack } from "../../components/access/openstack";
@@ -53,25 +54,14 @@ export async function reach(lab: Lab): Promise<Reach> {
       vips.internal,
       vips.public,
     ];
-    const found = await guests.ssh(
-      server.floating,
-      `n=0
-for address in ${addresses.join(" ")}; do
-  for port in ${[...ports].join(" ")}; do
-    (timeout 5 bash -c "exec 3<>/dev/tcp/$address/$port" 2>/dev/null && echo "$address:$port") &
-    n=$((n + 1)); [ $((n % 50)) != 0 ] || wait
-  done
-done
-wait`,
-      600,
-    );
+    const found = await guests.ssh(server.floating, connecting(addresses, [...ports]), 600);
     const longRequest = await guests.ssh(
       server.floating,
       `curl --silent --output /dev/null --write-out '%{http_code}' \\
   --header "X-Pad: $(head -c 5000 /dev/zero | tr '\\0' a)" http://169.254.169.254/latest/meta-data/`,
       60,
     );
-    return { ports: found.split("\n").filter(Boolean).sort(), longRequest };
+    return { ports: connected(found, addresses.length * ports.size), longRequest };
   } finally {
     await guests.clear();
     guests.close();

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import type { Lab } from "../support/lab";
-import { Guests } from "../../components/access/guests";
+import type { Guest, Guests } from "../../components/access/guests";
 import { onHost } from "../../components/access/ssh";
 import type { OpenStack } from "../../components/access/openstack";
 import { eventually, Final, type Json } from "../../components/access/openstack";
@@ -16,11 +16,13 @@ export class WrittenVolume {
     private readonly id: string,
   ) {}
 
-  static async create(lab: Lab, api: OpenStack, type?: string): Promise<WrittenVolume> {
-    const guests = new Guests(api, "written");
-    await guests.prepare();
-    const [server, id] = await Promise.all([guests.boot("server"), guests.volume("volume", type)]);
-    await guests.reached(server);
+  static async create(
+    lab: Lab,
+    guests: Guests,
+    server: Guest,
+    type?: string,
+  ): Promise<WrittenVolume> {
+    const id = await guests.volume("volume", type);
     const device = await guests.attach(server, id);
     const volume = new WrittenVolume(lab, guests, server.floating, device, id);
     await guests.ssh(server.floating, `echo ${volume.text} | sudo dd of=${device} conv=fsync`);
@@ -41,11 +43,6 @@ export class WrittenVolume {
     const luks = `rbd --id cinder export volumes/volume-${this.id} - 2>/dev/null | head -c 4`;
     const head = await onHost(this.lab.stack, host!, luks, { limitSeconds: 120 });
     return head !== "LUKS" || Number(found) > 1;
-  }
-
-  async remove(): Promise<void> {
-    await this.guests.clear();
-    this.guests.close();
   }
 }
 
