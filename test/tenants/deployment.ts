@@ -29,7 +29,7 @@ test.before(async (t) => {
   }
   // Node reads NODE_EXTRA_CA_CERTS only when it starts.
   const [{ createSecureContext }, ca] = [tls, fs.readFileSync(CERTIFICATE)];
-  tls.createSecureContext = (options) => createSecureContext({ ...options, ca });
+  tls.createSecureContext = (options) => createSecureContext({ ...options, ca: options?.ca ?? ca });
 });
 
 test.serial("up makes a healthy cloud", async (t) => {
