@@ -88,6 +88,28 @@ for (const release of RELEASES)
     t.true(stdout.split("\n").includes(release), stdout);
   });
 
+test("a backup that can't read its release is kept without one, and its job fails", async (t) => {
+  const here = room(t);
+  here.program("openstack-ha-restic", `echo "$@" >${here.at("restic")}`);
+  const { status, stdout, stderr } = await here.apply(
+    step({
+      params: {
+        debians_release: DEBIANS_RELEASE,
+        environments: ENVIRONMENTS,
+        file: "stream",
+        release_tag: "openstack-",
+        tables: [],
+      },
+      script: `${here.usePrograms}BEGUN=1 WORK=$STEP_DIR PARTS=$STEP_DIR/parts lacking=
+each_part() { mkdir "$PARTS"; }; sql() { :; }; grep() { return 2; }; run_job() { "$2"; }
+${scriptFile("backup/take.sh")}`,
+    }),
+  );
+  t.not(status, 0);
+  t.regex(stdout + stderr, /it has the databases, but lacks: release/);
+  t.regex(here.read("restic"), /^backup --quiet --stdin-filename stream /);
+});
+
 test("a request's id is taken as clients print it, and nothing else reaches a shell", (t) => {
   const id = "req-0b9d8e7a-1111-4222-8333-444455556666";
   for (const text of [
