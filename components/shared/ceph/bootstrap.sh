@@ -32,6 +32,15 @@ healthy() {
 }
 ready() { ceph quorum_status --format json | jq -e --arg host "$STEP_HOST" '.quorum_names | index($host)' >/dev/null; }
 
+# Writes the quorum to a file, once its surplus monitors all answer. One that has just died stays in it until its lease ends.
+settled_quorum() {
+  local name
+  ceph quorum_status --format json >"$STEP_DIR/quorum" || return
+  for name in $(jq -r '.quorum_names[]' "$STEP_DIR/quorum"); do
+    is_monitor "$name" || ceph tell "mon.$name" version >/dev/null || return
+  done
+}
+
 # pool NAME APPLICATION GROUPS
 pool() {
   local name=$1
@@ -71,7 +80,8 @@ fi
 wait_for 180 "Ceph's monitors in quorum" quorum
 [[ ! -e $RESTORED/all-monitors || $(param leader) != "$STEP_HOST" ]] || change "keys and settings from the backup" load_settings
 # Before a restart, which would wait for the monitor of a removed host.
-silent=$(ceph quorum_status --format json | jq -r '([.monmap.mons[].name] - .quorum_names)[]')
+wait_for 120 "Ceph's surplus monitors to answer or to leave the quorum" settled_quorum
+silent=$(jq -r '([.monmap.mons[].name] - .quorum_names)[]' "$STEP_DIR/quorum")
 for name in $silent; do
   is_monitor "$name" || change "removed monitor $name" ceph mon remove "$name"
 done
