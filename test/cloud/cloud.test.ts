@@ -269,7 +269,10 @@ test.serial("Tempest's tests pass, through the public VIP", (t) => {
   t.timeout(60 * 60_000);
   // The other scenarios take four times as long. This one reboots a server that has a volume.
   const short = "tempest\\.api\\.(identity|image|volume).*smoke|test_minimum_basic_scenario";
-  const verify = spawnSync("./cloud", ["verify", ...(release ? [] : [short])], {
+  // On a slow machine, CI has no time for those that boot a server, or for Keystone's administration.
+  const quick = "tempest\\.api\\.(identity\\.v3|image|volume\\.(?!test_volumes_actions)).*smoke";
+  const selected = process.env.QUICK_TEMPEST === "1" ? quick : short;
+  const verify = spawnSync("./cloud", ["verify", ...(release ? [] : [selected])], {
     cwd: ROOT,
     env: { ...process.env, STACK },
     stdio: ["ignore", 2, 2],
