@@ -34,27 +34,16 @@ export function machineState(lab: string): Residue {
   };
 }
 
-/** A process is read in each of its first 20 rounds, and then in every 20th. */
-const LOOKS = 20;
-
 /**
  * Notes every command line that it sees on this machine, which is also the parent of all processes in lab hosts: what
- * `ps` shows on any of them. What lives for less than the interval can be missed. Old processes are read less often, since
- * reading all daemons each time takes a tenth of a slow core.
+ * `ps` shows on any of them. What lives for less than the interval can be missed.
  */
 export class CommandLines {
   readonly seen = new Set<string>();
   rounds = 0;
-  private ages = new Map<string, number>();
   private readonly timer = setInterval(() => {
     this.rounds++;
-    this.ages = new Map(
-      eachProcess((folder) => {
-        const age = this.ages.get(folder) ?? 0;
-        if (age < LOOKS || age % LOOKS === 0) this.seen.add(commandLineOf(folder));
-        return [folder, age + 1] as const;
-      }),
-    );
+    for (const commandLine of eachProcess(commandLineOf)) this.seen.add(commandLine);
   }, 150);
 
   stop(): void {
