@@ -16,13 +16,18 @@ interface Options {
   readonly user?: string;
 }
 
+const keyFolder = (stack: string): string => path.join(cloudFolder(stack), "servers");
+
+/** The servers of this command, with their network and key. */
+export function launchedServers(api: OpenStack, stack: string): Guests {
+  fs.mkdirSync(keyFolder(stack), { recursive: true, mode: 0o700 });
+  return new Guests(api, "launched", keyFolder(stack));
+}
+
 export async function run(stack: string, options: Options, name: string): Promise<void> {
   const cloud = stackCloud(stack);
   announce(cloud);
-  const api = await OpenStack.admin(stackOutputs(stack));
-  const folder = path.join(cloudFolder(stack), "servers");
-  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const servers = new Guests(api, "launched", folder);
+  const servers = launchedServers(await OpenStack.admin(stackOutputs(stack)), stack);
   if (options.delete) {
     await servers.remove(name);
     console.log(`${name} is deleted`);
@@ -41,7 +46,7 @@ export async function run(stack: string, options: Options, name: string): Promis
   const server = await servers.bootNamed(name, options.flavor);
   console.log(`${name} boots at ${server.floating}`);
   await servers.reached(server);
-  const key = path.relative(process.cwd(), path.join(folder, "key"));
+  const key = path.relative(process.cwd(), path.join(keyFolder(stack), "key"));
   console.log(`log in  ssh -i ${key} ${servers.user}@${server.floating}`);
   console.log(`delete  ./cloud launch ${name} --delete -s ${stack}`);
 }

@@ -21,6 +21,7 @@ import { servicesIn, servicesOf } from "../../components/services";
 import type { HostConfig } from "../../components/config";
 import { plainSecrets } from "../../components/secrets";
 import { committed, Scratch } from "./support/scratch";
+import { launchedServers } from "../../cli/commands/launch";
 import { Guests } from "../../components/access/guests";
 import { onHost } from "../../components/access/ssh";
 import { eventually, type Json, OpenStack } from "../../components/access/openstack";
@@ -397,8 +398,7 @@ test.serial("destroy leaves nothing but the cache", async (t) => {
 
 /** What `launch` has created. */
 async function launched(): Promise<Guests> {
-  const keys = path.join(cloudFolder(STACK), "servers");
-  return new Guests(await OpenStack.admin(lab.outputs), "launched", keys);
+  return launchedServers(await OpenStack.admin(lab.outputs), STACK);
 }
 
 function sql(text: string): Promise<string> {

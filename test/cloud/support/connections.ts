@@ -1,4 +1,4 @@
-/** Which TCP ports accept a connection. One curl tries all, because an emulated guest needs minutes to start a process for each. */
+/** Which TCP ports accept a connection. One curl tries all, because an emulated guest starts processes slowly. */
 
 /** The command. Most ports are closed or speak no HTTP, so curl's exit code says nothing. */
 export function connecting(addresses: readonly string[], ports: readonly string[]): string {
