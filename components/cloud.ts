@@ -8,6 +8,7 @@ import { type CloudOutputs, outputs } from "./core/outputs";
 import { currentState, failAtEnd, forOperator, hasEngine, whenInterrupted } from "./core/runtime";
 import { CLOUD, type State } from "./core/state";
 import { Guards } from "./guards";
+import { withoutSkippedUpdate } from "./guards/due-updates";
 import { interrupted } from "./guards/messages";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
@@ -156,9 +157,10 @@ function prepare(args?: OpenStackCloudArgs): {
         "expected one OpenStackCloud in a stack, got two, which would share their secrets. Fix: give each cloud its own stack",
       );
     declared.add(run);
-    const cloud = loadCloud(args);
-    useTimeFactor(cloud);
+    const configured = loadCloud(args);
+    useTimeFactor(configured);
     const state = currentState();
+    const cloud = withoutSkippedUpdate(configured, state);
     const journal = new Journal(state);
     if (!hasEngine()) return { cloud, state, journal };
     const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state, journal);

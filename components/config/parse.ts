@@ -345,7 +345,7 @@ function sortedKeys<T>(value: T): T {
   return Object.fromEntries(keys.map((key) => [key, sortedKeys(value[key])])) as T;
 }
 
-function deepFreeze<T>(value: T): T {
+export function deepFreeze<T>(value: T): T {
   if (typeof value === "object" && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value);
     Object.values(value).forEach(deepFreeze);

@@ -1,13 +1,13 @@
 import { applyOnHost } from "../access/ssh";
 import { type Cloud, type HostConfig, presentHosts, type Role } from "../config";
-import type { StepDocument } from "../core/document";
 import { type Task, taskDocument } from "../core/jobs";
 import type { Service } from "../core/service";
-import { deployedCloud, documentOf, type State } from "../core/state";
-import { grouped, plural } from "../core/text";
+import { deployedCloud, type State } from "../core/state";
+import { plural } from "../core/text";
 import { aptParams } from "../operations/updates/apt";
-import { RECORD, recordText, updatedUnits, updateOf } from "../operations/updates/updates";
+import { updatedUnits, updateOf } from "../operations/updates/updates";
 import { hostsRunning, servicesOf } from "../services";
+import { type Applied, appliedSteps, dueHosts } from "./due-updates";
 import { type Health, healthWithin } from "./health";
 import { BY_MAJORITY } from "./host-life";
 import { type Login, NovaHost, type Say } from "./nova-host";
@@ -52,30 +52,19 @@ function asDeployed(planned: Cloud, resources: State["resources"]): Cloud {
 
 /** Installs a recorded update, host by host (docs/decisions/0053). Each host remembers how far it is. */
 export class Rollout {
-  /** Those whose part of the record is not in the state yet. A new host installs the recorded archive anyway. */
   readonly hosts: readonly HostConfig[];
   private readonly cloud: Cloud;
-  /** What the last `up` has applied, by host. */
-  private readonly applied: ReadonlyMap<string, readonly StepDocument[]>;
+  private readonly applied: Applied;
 
   constructor(
     planned: Cloud,
-    { resources }: State,
+    state: State,
     private readonly login: Login,
     private readonly say: Say,
   ) {
-    const cloud = (this.cloud = asDeployed(planned, resources));
-    const documents = resources.flatMap((each) => documentOf(each) ?? []);
-    this.applied = new Map(
-      grouped(documents, ({ step }) => step.host).map((own) => [own[0]!.step.host, own]),
-    );
-    this.hosts = presentHosts(cloud.hosts).filter((host) => {
-      const update = updateOf(cloud, host);
-      const text = update && recordText(cloud, update);
-      return (
-        text && this.applied.get(host.name)?.every(({ files }) => files?.[RECORD]?.content !== text)
-      );
-    });
+    this.cloud = asDeployed(planned, state.resources);
+    this.applied = appliedSteps(state);
+    this.hosts = dueHosts(this.cloud, this.applied);
   }
 
   /** @throws Error at the first host that doesn't become healthy. */

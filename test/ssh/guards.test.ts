@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { eventually } from "../../components/access/openstack";
 import { nameOf, type ResourceState } from "../../components/core/state";
-import { Project } from "../engine/support/engine";
+import { Project, REPOSITORY } from "../engine/support/engine";
 import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
 import { finish } from "../unit/support/runner";
 import { command } from "./support/command";
@@ -254,4 +254,22 @@ test.serial("repair: what a killed update made in the API without a note", async
   t.is(status, 0, said);
   t.regex(said, /removed registration-project-service, left by an interrupted run/);
   t.notRegex((await up()).said, /left by an interrupted run/);
+});
+
+test.serial("updates: a skipped one stays due, and an installed one stays done", async (t) => {
+  const record = "updates/guards.yaml";
+  fs.cpSync(
+    path.join(REPOSITORY, "test/fixtures/config/update.yaml"),
+    path.join(project.work, record),
+  );
+  await configure({ updates: { snapshot: "20261201T080000Z", record } });
+  const updated = async (...variables: string[]) => {
+    const { status, said, ran } = await up(...variables);
+    t.is(status, 0, said);
+    return [...new Set(ran.filter((step) => step.startsWith("memcached-update-")))];
+  };
+  t.deepEqual(await updated("OPENSTACK_HA_SKIP=updates"), []);
+  t.deepEqual(await updated(), ["memcached-update-ctl1", "memcached-update-ctl2"]);
+  t.deepEqual((await up("OPENSTACK_HA_SKIP=updates")).ran, []);
+  t.deepEqual(await updated(), []);
 });
