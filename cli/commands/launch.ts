@@ -1,12 +1,10 @@
-import * as fs from "node:fs";
 import * as path from "node:path";
-import { Guests } from "../../components/access/guests";
+import { Guests, keyFolder } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { type Cloud } from "../../components/config";
 import { DEBIAN_IMAGE, DEBIAN_NEEDS, TEST_IMAGE } from "../../components/config/images";
 import { stackCloud } from "../project/stack";
 import { announce } from "../terminal";
-import { cloudFolder } from "../../components/core/paths";
 import { stackOutputs } from "../project/state";
 
 interface Options {
@@ -16,11 +14,8 @@ interface Options {
   readonly user?: string;
 }
 
-const keyFolder = (stack: string): string => path.join(cloudFolder(stack), "servers");
-
 /** The servers of this command, with their network and key. */
 export function launchedServers(api: OpenStack, stack: string): Guests {
-  fs.mkdirSync(keyFolder(stack), { recursive: true, mode: 0o700 });
   return new Guests(api, "launched", keyFolder(stack));
 }
 

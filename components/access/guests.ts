@@ -4,6 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { TEST_IMAGE } from "../config/images";
 import { eventually, Final, ignoring, type Json, type OpenStack, type Thing } from "./openstack";
+import { cloudFolder } from "../core/paths";
 import { collect } from "../core/process";
 import { stretched } from "../core/time";
 
@@ -20,6 +21,13 @@ const USER = "debian";
 const BOOT_SECONDS = 300;
 /** Of each server that is not reached. */
 const CONSOLE_LINES = 80;
+
+/** Creates the folder for the key of servers that outlive a command. */
+export function keyFolder(stack: string): string {
+  const folder = path.join(cloudFolder(stack), "servers");
+  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+  return folder;
+}
 
 export interface Named {
   readonly id: string;

@@ -1,18 +1,13 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import type { ExecutionContext } from "ava";
-import { type Guest, Guests } from "../../components/access/guests";
+import { type Guest, Guests, keyFolder } from "../../components/access/guests";
 import { type Json, OpenStack, type Thing } from "../../components/access/openstack";
-import { cloudFolder } from "../../components/core/paths";
 import { readNote, type Site, writeNote } from "../sites/support/site";
 import { Member } from "../tenants/support/member";
 
 /** A server that has to outlive a change of its cloud, and the load during that change. */
 
 export async function tenant(site: Site): Promise<Guests> {
-  const folder = path.join(cloudFolder(site.stack), "servers");
-  fs.mkdirSync(folder, { recursive: true });
-  const guests = new Guests(await site.admin(), "kept", folder);
+  const guests = new Guests(await site.admin(), "kept", keyFolder(site.stack));
   await guests.prepare();
   return guests;
 }

@@ -1,11 +1,8 @@
 import { once } from "node:events";
-import * as fs from "node:fs";
 import * as http from "node:http";
-import * as path from "node:path";
 import { json } from "node:stream/consumers";
-import { type Guest, Guests } from "../../../components/access/guests";
+import { type Guest, Guests, keyFolder } from "../../../components/access/guests";
 import { eventually, type Json } from "../../../components/access/openstack";
-import { cloudFolder } from "../../../components/core/paths";
 import { committed } from "../../cloud/support/scratch";
 import { optionsOf } from "../../fixtures/config/fixtures";
 import { Site } from "../../sites/support/site";
@@ -59,9 +56,7 @@ export async function listen(): Promise<void> {
 }
 
 export async function tenant(): Promise<Guests> {
-  const folder = path.join(cloudFolder(site.stack), "servers");
-  fs.mkdirSync(folder, { recursive: true });
-  const guests = new Guests(await site.admin(), "ops", folder);
+  const guests = new Guests(await site.admin(), "ops", keyFolder(site.stack));
   await guests.prepare();
   return guests;
 }

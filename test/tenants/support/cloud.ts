@@ -1,9 +1,7 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import test from "ava";
-import { type Guest, Guests } from "../../../components/access/guests";
+import { launchedServers } from "../../../cli/commands/launch";
+import { type Guest, Guests, keyFolder } from "../../../components/access/guests";
 import { eventually } from "../../../components/access/openstack";
-import { cloudFolder } from "../../../components/core/paths";
 import { type Options } from "../../fixtures/config/fixtures";
 import { hostOf, liveMigrate, Site } from "../../sites/support/site";
 import { printed } from "../../support/lab";
@@ -34,9 +32,7 @@ export const stranger = shared(() => Member.create(site));
 let prepared: Guests | undefined;
 
 export const guests = shared(async () => {
-  const folder = path.join(cloudFolder(site.stack), "servers");
-  fs.mkdirSync(folder, { recursive: true });
-  prepared = new Guests((await member()).api, "my", folder);
+  prepared = new Guests((await member()).api, "my", keyFolder(site.stack));
   await prepared.prepare();
   return prepared;
 });
@@ -63,7 +59,7 @@ export const beside = async (server: { id: string }, command: string): Promise<s
 export async function moves(server: Guest): Promise<boolean> {
   const admin = await site.admin();
   const other = (await hostOf(admin, server)) === "cmp1" ? "cmp2" : "cmp1";
-  await liveMigrate(admin, new Guests(admin, "any", cloudFolder(site.stack)), server, other);
+  await liveMigrate(admin, new Guests(admin, "any", keyFolder(site.stack)), server, other);
   return (await hostOf(admin, server)) === other;
 }
 
@@ -76,11 +72,7 @@ interface Launched extends Guest {
 /** The server of `./cloud launch web`. */
 export async function launch(): Promise<Launched> {
   const floating = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))![1]!;
-  const all = new Guests(
-    await site.admin(),
-    "launched",
-    path.join(cloudFolder(site.stack), "servers"),
-  );
+  const all = launchedServers(await site.admin(), site.stack);
   const web = { ...(await all.find("web"))!, floating };
   return {
     ...web,
