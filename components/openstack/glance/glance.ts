@@ -1,6 +1,5 @@
 import type { Service, ServiceFiles, StagePlan } from "../../core/service";
 import { peerUrl, vipUrl } from "../../core/url";
-import { hasEnvironment } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
@@ -69,10 +68,8 @@ const api = apiService({
     ...keyringFile(cloud, "glance", "glance"),
     ...folderFiles(cloud),
     ...importFiles(cloud, PORT),
-    // A user could name the data of another project's image. From 2026.1 on, Nova sends its token with the user's.
-    ...policyFile("glance", {
-      add_image_location: `role:service${hasEnvironment(cloud) ? " or service_roles:service" : ""}`,
-    }),
+    // A user could name the data of another project's image. Nova sends its token with the user's.
+    ...policyFile("glance", { add_image_location: "role:service or service_roles:service" }),
   }),
   // Its user can have any name. No other key there can be rotated.
   paths: ["/etc/ceph/ceph.client.*", ...IMPORT_PATHS, policyPath("glance")],

@@ -7,18 +7,15 @@ others. Glance has a newer call, which its policy allows only to services.
 import time
 from typing import Any
 
-from keystoneauth1 import loading
-from nova import conf, exception, utils, version
+from nova import exception, version
 from nova.image import glance
 
 SECONDS = 600
 
 
 def add_location(service: Any, context: object, image_id: str, location: str) -> Any:
-    account = loading.load_auth_from_conf_options(conf.CONF, "service_user")
-    adapter = utils.get_ksa_adapter("image", ksa_auth=account)
-    root = utils.get_endpoint(adapter).rstrip("/").removesuffix("/v2")
-    adapter.post(f"{root}/v2/images/{image_id}/locations", json={"url": location}, raise_exc=True)
+    # This client sends two tokens: only the user's may see the image, and only the service's may add a location.
+    service._client.call(context, 2, "add_image_location", args=(image_id, location))
     for _ in range(SECONDS):
         image = service._client.call(context, 2, "get", args=(image_id,))
         if image["status"] == "active":
