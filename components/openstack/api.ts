@@ -42,11 +42,11 @@ interface Api extends Partial<Frontend> {
    * How uWSGI runs it in Debian's unit, by default with `workers.apiProcesses` and `workers.apiThreads`. Leave it out for an API that
    * is one of the `daemons`.
    */
-  readonly uwsgi?: Partial<Omit<Uwsgi, "patch" | "preload">> &
+  readonly uwsgi?: Partial<Omit<Uwsgi, "patches" | "preload">> &
     Pick<Uwsgi, "program" | "unit"> & {
       readonly minProcesses?: (cloud: Cloud) => number;
       readonly preload?: readonly string[] | ((cloud: Cloud) => readonly string[]);
-      readonly patch?: (cloud: Cloud) => string | undefined;
+      readonly patches?: (cloud: Cloud) => readonly string[];
     };
 }
 
@@ -147,14 +147,14 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, patch, preload = [], ...app }) => [
+    ...mapped(programs, ({ ini, patches, preload = [], ...app }) => [
       ini,
       {
         content: uwsgiIni(cloud, {
           account: name,
           ...app,
           ...workersOf(cloud, app),
-          patch: patch?.(cloud),
+          patches: patches?.(cloud) ?? [],
           preload: typeof preload === "function" ? preload(cloud) : preload,
         }),
       },

@@ -219,8 +219,8 @@ export interface Uwsgi {
    * of the rules.
    */
   readonly loadPolicy?: string;
-  /** A file of Python that changes the preloaded modules. */
-  readonly patch?: string | undefined;
+  /** Files of Python that change the preloaded modules. */
+  readonly patches?: readonly string[];
   readonly processes: number;
   readonly threads: number;
   /** Further options, as Debian's file has them. */
@@ -273,7 +273,7 @@ export function uwsgiIni(cloud: Cloud, app: Uwsgi): string {
       ...(app.preload ?? []).map((module) => `shared-pyimport = ${module}`),
       ...(app.options ?? []),
     ].sort(),
-    ...(app.patch ? [`shared-pyimport = ${app.patch}`] : []),
+    ...(app.patches ?? []).map((file) => `shared-pyimport = ${file}`),
     // Last, so that it covers the modules above.
     `shared-pyimport = ${FREEZE}`,
   ].join("\n")}\n`;

@@ -40,6 +40,13 @@ RELIES_ON = {
             "context.can(see_policies.POLICY_ROOT % 'create', target={})",
         ],
     },
+    "nova_locations": {
+        "nova/image/glance.py": [
+            "def _translate_to_glance(image_meta)",
+            "sent_service_image_meta = _translate_to_glance(image_meta)",
+            "location = sent_service_image_meta.pop('location', None)",
+        ],
+    },
     "fail_builds": {
         "nova/conductor/manager.py": [
             "def _bury_in_cell0(self, context, request_spec, exc, build_requests=None, instances=None, block_device_mapping=None,",

@@ -3,6 +3,7 @@
 import "./deployment";
 import "./services";
 import "./defaults";
+import "./actions";
 import "./dashboard";
 import "./images";
 import "./unfinished";

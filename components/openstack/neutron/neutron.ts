@@ -55,7 +55,7 @@ export const neutron: Service = apiService({
           hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
           "neutron.plugins.ml2.plugin",
         ],
-        patch: () => RING_PATCH,
+        patches: () => [RING_PATCH],
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,

@@ -8,7 +8,13 @@ import { policyFile } from "../oslo";
 
 /** What accounts without the role admin may do in Nova. */
 
-export const EVENTS_PATCH = "/usr/local/lib/openstack-ha/nova_events.py";
+export const API_PATCHES = ["nova_events", "nova_locations"];
+
+export const patchPath = (name: string): string => `/usr/local/lib/openstack-ha/${name}.py`;
+
+export function apiPatches(cloud: Cloud): string[] {
+  return API_PATCHES.filter((name) => name !== "nova_events" || offersTls(cloud));
+}
 
 const FOR_SERVICES = [
   // Neutron's token travels with each event to a compute host.
@@ -20,13 +26,15 @@ const FOR_SERVICES = [
 ];
 
 export function accessFiles(cloud: Cloud): ServiceFiles {
-  if (!offersTls(cloud)) return {};
+  const patches = apiPatches(cloud).map(
+    (name) => [patchPath(name), { content: scriptFile(`nova/${name}.py`) }] as const,
+  );
   const rules = FOR_SERVICES.map(
     (rule) => [`os_compute_api:${rule}`, "rule:context_is_admin or role:service"] as const,
   );
   return {
-    ...policyFile("nova", Object.fromEntries(rules)),
-    [EVENTS_PATCH]: { content: scriptFile("nova/nova_events.py") },
+    ...(offersTls(cloud) && policyFile("nova", Object.fromEntries(rules))),
+    ...Object.fromEntries(patches),
   };
 }
 

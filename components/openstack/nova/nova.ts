@@ -4,7 +4,6 @@ import { type IniSections, merged, secret } from "../../core/render";
 import type { Service } from "../../core/service";
 import { checksPatches } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
-import { offersTls } from "../../security/stages";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";
@@ -22,7 +21,7 @@ import {
   transportUrl,
 } from "../oslo";
 import { localUrl, vipUrl } from "../../core/url";
-import { accessFiles, consoleTls, EVENTS_PATCH } from "./access";
+import { accessFiles, API_PATCHES, apiPatches, consoleTls, patchPath } from "./access";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { operations } from "./operations";
@@ -65,7 +64,7 @@ const service = apiService({
         module: "nova.wsgi.osapi_compute",
         preload: preloading("nova.api.openstack.compute.wsgi"),
         threads: 1,
-        patch: (cloud) => (offersTls(cloud) ? EVENTS_PATCH : undefined),
+        patches: (cloud) => apiPatches(cloud).map(patchPath),
         minProcesses: (cloud) => cloud.nova.minApiProcesses,
       },
     },
@@ -100,9 +99,9 @@ const service = apiService({
   upgrade,
   environment: releaseVariables,
   unitOptions: (cloud, unit) =>
-    offersTls(cloud) && unit === "nova-api" ? [checksPatches(cloud, "nova_events")] : [],
+    unit === "nova-api" ? [checksPatches(cloud, ...apiPatches(cloud))] : [],
   files: (cloud) => ({ ...accessFiles(cloud), ...releaseFiles(cloud) }),
-  paths: [EVENTS_PATCH, PRELOAD, policyPath("nova")],
+  paths: [...API_PATCHES.map(patchPath), PRELOAD, policyPath("nova")],
   daemons: ["nova-conductor", "nova-novncproxy", "nova-scheduler"],
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",
