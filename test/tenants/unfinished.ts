@@ -1,23 +1,20 @@
 import test from "ava";
 import type { Thing } from "../../components/access/openstack";
 import { printed } from "../support/lab";
-import { guests, member, onHost } from "./support/cloud";
+import { guests, member, onHost, site } from "./support/cloud";
 
 const END = "systemctl start openstack-ha-unfinished.service";
 const HOLD = "/run/systemd/system/openstack-ha-unfinished.service.d/hold.conf";
 const DAEMONS = "nova-conductor cinder-scheduler heat-engine";
 
-/** As if a quarter of an hour had passed. */
-const age = (...tables: string[]): Promise<string> =>
-  onHost(
-    "mariadb",
-    tables
-      .map(
-        (table) =>
-          `UPDATE ${table} SET created_at = created_at - INTERVAL 15 MINUTE, updated_at = updated_at - INTERVAL 15 MINUTE;`,
-      )
-      .join(""),
-  );
+/** As if a quarter of an hour had passed, or as much more as a slow lab waits. */
+function age(...tables: string[]): Promise<string> {
+  const time = `INTERVAL ${15 * site.lab.cloud.timeFactor} MINUTE`;
+  const earlier = `created_at = created_at - ${time}, updated_at = updated_at - ${time}`;
+  return onHost("mariadb", tables.map((table) => `UPDATE ${table} SET ${earlier};`).join(""));
+}
+
+const release = (): Promise<string> => onHost(`rm -f ${HOLD} && systemctl daemon-reload`);
 
 const waiting = (seconds: number): object => ({
   heat_template_version: "2021-04-16",
@@ -78,6 +75,7 @@ test.serial(
       { volume: { status: "creating" } },
       "it is new",
     );
+    t.teardown(release);
     // Until status has seen them.
     await onHost(
       `install -D /dev/stdin ${HOLD} && systemctl daemon-reload`,
@@ -90,7 +88,7 @@ test.serial(
     const status = await printed("status --wait 120");
     for (const each of [id, server.id, volume.id])
       t.regex(status, new RegExp(`^  stuck: \\w+ ${each} `, "m"));
-    await onHost(`rm ${HOLD} && systemctl daemon-reload`);
+    await release();
 
     await onHost(END);
     t.regex(
