@@ -106,10 +106,11 @@ export class Moves {
   }
 
   private check(entry: Service): readonly PlannedStep[] {
-    const { check, migrate = [] } = entry.upgrade!;
+    const { check, migrate = [], obsoleteChecks = [] } = entry.upgrade!;
     const params = {
       check: check ? programPath(this.context.cloud, check) : "",
       commands: migrate,
+      obsolete: obsoleteChecks,
     };
     return this.once(entry, "check", { params }, () => this.usual(service("release"), "configure"));
   }

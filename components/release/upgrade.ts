@@ -7,6 +7,8 @@ export interface Upgrade {
   readonly migrate?: readonly string[];
   /** The new release's check, before anything changes. A warning passes. */
   readonly check?: string;
+  /** Parts of that check whose failure means nothing, by their titles. */
+  readonly obsoleteChecks?: readonly string[];
   /** Changes of the schema that the old release can work with. */
   readonly expand?: readonly string[];
   /** Those that end the way back. */

@@ -75,7 +75,11 @@ const api = apiService({
   idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
   directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
   check: (cloud) => ({ backends: cephBackends(cloud) }),
-  upgrade: { migrate: ["cinder-manage db online_data_migrations"] },
+  upgrade: {
+    migrate: ["cinder-manage db online_data_migrations"],
+    // It looks for data from before 2018, and fails for any volume whose creation has failed or is under way.
+    obsoleteChecks: ["Service UUIDs"],
+  },
   schema: ["cinder-manage db sync"],
   options: { namespaces: ["cinder"], unlisted: ["nova", "service_user"], named: cephBackends },
   conf: (cloud, host) => ({

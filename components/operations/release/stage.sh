@@ -10,6 +10,15 @@ run_commands() {
   done
 }
 
+# failed_checks: reads the table of an upgrade check, and prints the failures that count.
+failed_checks() {
+  jq --raw-input --slurp --raw-output --arg obsolete "$(param obsolete)" '
+    ($obsolete | split("\n") | map("Check: \(.)")) as $obsolete
+    | [splits("[+]-+[+]") | gsub("[|\\s]+"; " ") | ltrimstr(" ") | rtrimstr(" ")]
+    | map(select(contains("Result: Failure") and (split(" Result: ")[0] | IN($obsolete[]) | not)))
+    | join(" ")'
+}
+
 stage_check() {
   local check said status=0
   # This record stays: see `manage_schema`.
@@ -20,11 +29,16 @@ stage_check() {
   [[ -n $check ]] || return 0
   said=$(as "$STEP_SERVICE" $check 2>&1) || status=$?
   echo "$said"
-  # 1 is a warning, but also a crash of Python.
-  if ((status > 1)) || [[ $said != *"Result: "* ]]; then
-    said=$(grep -B 1 -A 4 'Result: Failure' <<<"$said" || tail -n 1 <<<"$said")
-    fail "expected the upgrade check of $target to pass, got: $(tr -s '|+\n -' ' ' <<<"$said"). Fix: correct that, or set release back"
+  # 1 is a warning, but also a crash of Python. 2 is a failed check.
+  if ((status == 2)) && [[ $said == *"Result: Failure"* ]]; then
+    said=$(failed_checks <<<"$said")
+    [[ -n $said ]] || return 0
+  elif ((status < 2)) && [[ $said == *"Result: "* ]]; then
+    return 0
+  else
+    said=$(tail -n 1 <<<"$said")
   fi
+  fail "expected the upgrade check of $target to pass, got: ${said%.}. Fix: correct that, or set release back"
 }
 
 stage_expand() { run_commands; }
