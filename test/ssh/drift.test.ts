@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from "ava";
 import type { Finding } from "../../cli/operations/drift/scan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import type { Outcome as Said } from "../unit/support/runner";
-import { type Outcome, Project } from "../engine/support/engine";
+import { type Outcome, Project, REPOSITORY } from "../engine/support/engine";
 import { command } from "./support/command";
 import { resourceName, World } from "./support/world";
 
@@ -202,4 +202,20 @@ test.serial("a configuration that was changed since is not brought by a repair",
     /error: haproxy-configure-ctl2 has changes that `up` has not applied yet. .* then `\.\/cloud up -s drift`/,
   );
   t.deepEqual(ran(), []);
+});
+
+test.serial("a repair leaves a recorded update to the next up", async (t) => {
+  const record = "updates/drift.yaml";
+  fs.cpSync(
+    path.join(REPOSITORY, "test/fixtures/config/update.yaml"),
+    path.join(project.work, record),
+  );
+  const changed = structuredClone(options);
+  set(changed, "updates", { snapshot: "20261201T080000Z", record });
+  await configure(changed);
+  fs.appendFileSync(world.hostPath("ctl2", HAPROXY), "# mine\n");
+  const { status, stdout, stderr } = await tool("drift", "--repair", "--yes");
+  t.is(status, 0, stdout + stderr);
+  t.deepEqual(ran(), ["haproxy-configure-ctl2"]);
+  t.regex((await tool("preview")).stdout, /\+ updates-configure +ctl1 ctl2/);
 });
