@@ -1,5 +1,5 @@
 import { type Cloud, otherControllers } from "../config";
-import { type Check, type StepContent, withParams } from "../core/document";
+import { type Check, scriptFile, type StepContent, withParams } from "../core/document";
 import { localUrl, peerUrl, vipUrl } from "../core/url";
 import type { Host } from "../hosts/host";
 import { dropInPath, type IniSections, merged, unitPath } from "../core/render";
@@ -14,7 +14,7 @@ import {
   type StagePlan,
   tcp,
 } from "../core/service";
-import { commandFiles } from "../release/environment";
+import { checksPatches, commandFiles } from "../release/environment";
 import type { Upgrade } from "../release/upgrade";
 import { others } from "../secrets/versions";
 import { identityFile } from "../security/identities";
@@ -32,6 +32,14 @@ import {
   uwsgiIni,
 } from "./oslo";
 
+/** A module that changes upstream's code in an API. The API doesn't start if that code is not the expected one. */
+interface Patch {
+  /** Of its file in the service's folder, without `.py`. */
+  readonly name: string;
+  /** Default: in every cloud. */
+  readonly when?: (cloud: Cloud) => boolean;
+}
+
 /** An API as HAProxy offers it. */
 interface Api extends Partial<Frontend> {
   readonly port: number;
@@ -46,7 +54,7 @@ interface Api extends Partial<Frontend> {
     Pick<Uwsgi, "program" | "unit"> & {
       readonly minProcesses?: (cloud: Cloud) => number;
       readonly preload?: readonly string[] | ((cloud: Cloud) => readonly string[]);
-      readonly patches?: (cloud: Cloud) => readonly string[];
+      readonly patches?: readonly Patch[];
     };
 }
 
@@ -77,7 +85,7 @@ interface ApiServiceArgs {
   readonly hasCertificate?: true;
   readonly needsAdmin?: string;
   /** Further lines for its units. */
-  readonly unitOptions?: (cloud: Cloud, unit: string) => readonly string[];
+  readonly unitOptions?: readonly string[];
   /** Variables for its units. */
   readonly environment?: (cloud: Cloud) => Readonly<Record<string, string>>;
   /** What a changed configuration restarts, and who notices. Leave it out if there are only APIs, which reload. */
@@ -124,6 +132,8 @@ export function apiService(args: ApiServiceArgs): Service {
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
 
+  const allPatches = programs.flatMap(({ patches = [] }) => patches);
+
   const environment = (cloud: Cloud, unit: string): string[] => [
     ...trusting(cloud),
     ...(args.privileged?.includes(unit)
@@ -132,11 +142,15 @@ export function apiService(args: ApiServiceArgs): Service {
     ...Object.entries(args.environment?.(cloud) ?? {}).map(
       (pair) => `Environment=${pair.join("=")}`,
     ),
-    ...(args.unitOptions?.(cloud, unit) ?? []),
+    ...(args.unitOptions ?? []),
   ];
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
     ...args.files?.(cloud),
+    ...mapped(patchesIn(cloud, allPatches), (patch) => [
+      patchPath(patch),
+      { content: scriptFile(`${name}/${patch.name}.py`) },
+    ]),
     [conf]: {
       content: merged([args.conf(cloud, host), accessRules]),
       mode: "0640",
@@ -154,12 +168,12 @@ export function apiService(args: ApiServiceArgs): Service {
           account: name,
           ...app,
           ...workersOf(cloud, app),
-          patches: patches?.(cloud) ?? [],
+          patches: patchesIn(cloud, patches).map(patchPath),
           preload: typeof preload === "function" ? preload(cloud) : preload,
         }),
       },
     ]),
-    ...mapped(programs, ({ unit, port, ini }) => [
+    ...mapped(programs, ({ unit, port, ini, patches }) => [
       dropInPath(unit),
       {
         content: uwsgiDropIn(
@@ -168,6 +182,7 @@ export function apiService(args: ApiServiceArgs): Service {
           port,
           ini,
           ...environment(cloud, unit),
+          ...patchCheck(cloud, patches),
           ...environmentLine(cloud),
         ),
       },
@@ -243,6 +258,7 @@ export function apiService(args: ApiServiceArgs): Service {
       {
         files: [
           ...(args.paths ?? []),
+          ...allPatches.map(patchPath),
           conf,
           ...Object.keys(moreConf),
           ...programs.map(({ ini }) => ini),
@@ -309,6 +325,19 @@ export function apiService(args: ApiServiceArgs): Service {
 }
 
 const HEALTHCHECK = "/healthcheck";
+
+function patchesIn(cloud: Cloud, patches: readonly Patch[] = []): Patch[] {
+  return patches.filter(({ when }) => when?.(cloud) ?? true);
+}
+
+function patchPath({ name }: Patch): string {
+  return `/usr/local/lib/openstack-ha/${name}.py`;
+}
+
+function patchCheck(cloud: Cloud, patches?: readonly Patch[]): string[] {
+  const names = patchesIn(cloud, patches).map(({ name }) => name);
+  return names.length > 0 ? [checksPatches(cloud, ...names)] : [];
+}
 
 function workersOf(
   cloud: Cloud,

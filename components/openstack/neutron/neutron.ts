@@ -1,10 +1,9 @@
 import type { IniSections } from "../../core/render";
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
-import { scriptFile } from "../../core/document";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
-import { checksPatches, hasEnvironment } from "../../release/environment";
+import { hasEnvironment } from "../../release/environment";
 import { usesTls } from "../../security/stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
@@ -24,7 +23,6 @@ import { tempest } from "./tempest";
 export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
-const RING_PATCH = "/usr/local/lib/openstack-ha/neutron_ring.py";
 const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
 
 export const neutron: Service = apiService({
@@ -55,7 +53,7 @@ export const neutron: Service = apiService({
           hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
           "neutron.plugins.ml2.plugin",
         ],
-        patches: () => [RING_PATCH],
+        patches: [{ name: "neutron_ring" }],
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,
@@ -66,13 +64,8 @@ export const neutron: Service = apiService({
     },
   ],
   hasCertificate: true,
-  unitOptions: (cloud, unit) =>
-    unit === "neutron-api" ? [checksPatches(cloud, "neutron_ring")] : [],
-  files: (cloud) => ({
-    ...neutronPolicy(cloud),
-    [RING_PATCH]: { content: scriptFile("neutron/neutron_ring.py") },
-  }),
-  paths: [policyPath("neutron"), RING_PATCH],
+  files: neutronPolicy,
+  paths: [policyPath("neutron")],
   daemonsWithoutUnit: ["neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   restarts: {
     what: "Neutron's workers",

@@ -2,8 +2,8 @@ import { type Cloud, hostsWith } from "../../config";
 import type { Host } from "../../hosts/host";
 import { type IniSections, merged, secret } from "../../core/render";
 import type { Service } from "../../core/service";
-import { checksPatches } from "../../release/environment";
 import { listenAddress } from "../../security/ports";
+import { offersTls } from "../../security/stages";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";
@@ -21,7 +21,7 @@ import {
   transportUrl,
 } from "../oslo";
 import { localUrl, vipUrl } from "../../core/url";
-import { accessFiles, API_PATCHES, apiPatches, consoleTls, patchPath } from "./access";
+import { accessFiles, consoleTls } from "./access";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { operations } from "./operations";
@@ -64,7 +64,7 @@ const service = apiService({
         module: "nova.wsgi.osapi_compute",
         preload: preloading("nova.api.openstack.compute.wsgi"),
         threads: 1,
-        patches: (cloud) => apiPatches(cloud).map(patchPath),
+        patches: [{ name: "nova_events", when: offersTls }, { name: "nova_locations" }],
         minProcesses: (cloud) => cloud.nova.minApiProcesses,
       },
     },
@@ -98,10 +98,8 @@ const service = apiService({
   needsAdmin: "controllers evacuate servers and swap their volumes with it",
   upgrade,
   environment: releaseVariables,
-  unitOptions: (cloud, unit) =>
-    unit === "nova-api" ? [checksPatches(cloud, ...apiPatches(cloud))] : [],
   files: (cloud) => ({ ...accessFiles(cloud), ...releaseFiles(cloud) }),
-  paths: [...API_PATCHES.map(patchPath), PRELOAD, policyPath("nova")],
+  paths: [PRELOAD, policyPath("nova")],
   daemons: ["nova-conductor", "nova-novncproxy", "nova-scheduler"],
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",

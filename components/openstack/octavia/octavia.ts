@@ -48,7 +48,7 @@ const api = apiService({
   needsAdmin: "it changes the ports and floating IPs of all projects",
   daemons: ["octavia-driver-agent", "octavia-housekeeping"],
   // All its units share /run/octavia, which has the agent's sockets. systemd would delete it when any of them stops.
-  unitOptions: () => ["RuntimeDirectoryPreserve=yes"],
+  unitOptions: ["RuntimeDirectoryPreserve=yes"],
   // The agent asks for Neutron's version once, when it starts, and uses wrong paths for ever if that fails. The API takes no version.
   files: (cloud) => ({
     "/etc/systemd/system/octavia-driver-agent.service.d/neutron.conf": {
