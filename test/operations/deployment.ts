@@ -3,18 +3,9 @@ import * as fs from "node:fs";
 import * as tls from "node:tls";
 import test from "ava";
 import { type Json } from "../../components/access/openstack";
-import { writeNote } from "../sites/support/site";
+import { bootKeptServer, keptServer, tenant } from "../support/kept";
 import { printed, run } from "../support/lab";
-import {
-  CONTROLLERS,
-  listen,
-  MACHINE,
-  oldServer,
-  OUTSIDE,
-  site,
-  tenant,
-  until,
-} from "./support/cloud";
+import { CONTROLLERS, listen, MACHINE, OUTSIDE, site, until } from "./support/cloud";
 
 const AUTHORITY = `.cloud/${site.stack}/logs.pem`;
 
@@ -61,10 +52,7 @@ test.serial(
     };
     t.is(await site.up({ backup, logs: { server: MACHINE, authority: AUTHORITY } }), 0);
 
-    const guests = await tenant();
-    const old = await guests.boot("old", "cmp1");
-    await guests.reached(old);
-    await guests.ssh(old.floating, writeNote(await guests.attach(old, await guests.volume("old"))));
+    await bootKeptServer(site);
     await until("lines of journals and files", 120, () =>
       ["cmp1 nova-compute", "ctl2 systemd"].every((each) => programs.has(each)),
     );
@@ -72,7 +60,7 @@ test.serial(
 );
 
 test.serial("deploy: logs --request follows the creation of a server to its host", async (t) => {
-  const { id } = await oldServer(await tenant());
+  const { id } = await keptServer(site, await tenant(site));
   const actions = await (
     await site.admin()
   ).get<Json[]>("compute", `/servers/${id}/os-instance-actions`, "instanceActions");

@@ -3,9 +3,10 @@ import test from "ava";
 import { readState } from "../../components/core/state";
 import { collect } from "../../components/core/process";
 import { readNote } from "../sites/support/site";
+import { keptServer, tenant } from "../support/kept";
 import { power, printed } from "../support/lab";
 import { temporaryFolder } from "../unit/support/runner";
-import { CONTROLLERS, oldServer, OUTSIDE, site, tenant } from "./support/cloud";
+import { CONTROLLERS, OUTSIDE, site } from "./support/cloud";
 
 /** Daemons add and remove these rows all the time. */
 const PASSING = ["ovn_hash_ring", "provisioningblocks", "workers"];
@@ -67,7 +68,7 @@ test.serial("restore: all controllers lose their system disks, and no older row"
   );
   const older = await rows();
   t.is(await site.cloud("backup"), 0);
-  const guests = await tenant();
+  const guests = await tenant(site);
   const [server, volume] = await Promise.all([guests.boot("young"), guests.volume("young")]);
   await Promise.all(CONTROLLERS.map((host) => power(site.lab, "off", host)));
 
@@ -95,8 +96,8 @@ test.serial("restore: all controllers lose their system disks, and no older row"
 test.serial(
   "restore: the older server reads and writes its volume, and gets another",
   async (t) => {
-    const guests = await tenant();
-    const old = await oldServer(guests);
+    const guests = await tenant(site);
+    const old = await keptServer(site, guests);
     await guests.reached(old);
     await (
       await site.admin()

@@ -4,8 +4,9 @@ import test from "ava";
 import { stackCloud } from "../../cli/project/stack";
 import { updatedUnits, updateOf } from "../../components/operations/updates/updates";
 import { servicesOf } from "../../components/services";
+import { keptServer, tenant } from "../support/kept";
 import { printed } from "../support/lab";
-import { CONTROLLERS, oldServer, OUTSIDE, site, tenant } from "./support/cloud";
+import { CONTROLLERS, OUTSIDE, site } from "./support/cloud";
 
 const SNAPSHOT = "20261202T000000Z";
 const HOSTS = [...CONTROLLERS, "cmp1", "cmp2"];
@@ -65,8 +66,8 @@ test.serial("updates: the report names packages, CVEs and restarts", async (t) =
 test.serial(
   "updates: up stops at a host whose package fails, resumes there, and does what was recorded",
   async (t) => {
-    const [before, admin, guests] = [await look(), await site.admin(), await tenant()];
-    const old = await oldServer(guests);
+    const [before, admin, guests] = [await look(), await site.admin(), await tenant(site)];
+    const old = await keptServer(site, guests);
     const boot = () => guests.ssh(old.floating, "cat /proc/sys/kernel/random/boot_id");
     const firstBoot = await boot();
     const holder = await site.on("ctl1", "crm_resource -r vip-internal --locate --quiet");

@@ -5,8 +5,9 @@ import test, { type ExecutionContext } from "ava";
 import type { Finding } from "../../cli/operations/drift/scan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import type { Outcome as Said } from "../unit/support/runner";
-import { type Outcome, Project, REPOSITORY } from "../engine/support/engine";
+import { type Outcome, Project } from "../engine/support/engine";
 import { command } from "./support/command";
+import { recordedUpdate } from "./support/update";
 import { resourceName, World } from "./support/world";
 
 // Drift and its repair with the real engine, real SSH servers and the real runner on each host: it brings files and secrets,
@@ -205,13 +206,8 @@ test.serial("a configuration that was changed since is not brought by a repair",
 });
 
 test.serial("a repair leaves a recorded update to the next up", async (t) => {
-  const record = "updates/drift.yaml";
-  fs.cpSync(
-    path.join(REPOSITORY, "test/fixtures/config/update.yaml"),
-    path.join(project.work, record),
-  );
   const changed = structuredClone(options);
-  set(changed, "updates", { snapshot: "20261201T080000Z", record });
+  set(changed, "updates", recordedUpdate(project, STACK));
   await configure(changed);
   fs.appendFileSync(world.hostPath("ctl2", HAPROXY), "# mine\n");
   const { status, stdout, stderr } = await tool("drift", "--repair", "--yes");

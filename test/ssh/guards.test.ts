@@ -5,10 +5,11 @@ import { isDeepStrictEqual } from "node:util";
 import test, { type ExecutionContext } from "ava";
 import { eventually } from "../../components/access/openstack";
 import { nameOf, type ResourceState } from "../../components/core/state";
-import { Project, REPOSITORY } from "../engine/support/engine";
+import { Project } from "../engine/support/engine";
 import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
 import { finish } from "../unit/support/runner";
 import { command } from "./support/command";
+import { recordedUpdate } from "./support/update";
 import { resourceName, World } from "./support/world";
 
 // The guards under plain `pulumi up`, without its preview and with --continue-on-error: only the program can stop it.
@@ -257,12 +258,7 @@ test.serial("repair: what a killed update made in the API without a note", async
 });
 
 test.serial("updates: a skipped one stays due, and an installed one stays done", async (t) => {
-  const record = "updates/guards.yaml";
-  fs.cpSync(
-    path.join(REPOSITORY, "test/fixtures/config/update.yaml"),
-    path.join(project.work, record),
-  );
-  await configure({ updates: { snapshot: "20261201T080000Z", record } });
+  await configure({ updates: recordedUpdate(project, STACK) });
   const updated = async (...variables: string[]) => {
     const { status, said, ran } = await up(...variables);
     t.is(status, 0, said);

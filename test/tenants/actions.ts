@@ -1,7 +1,15 @@
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { named, readNote, writeNote } from "../sites/support/site";
-import { guests, inServer, member, onHost, shared, until } from "./support/cloud";
+import {
+  guests,
+  inServer,
+  member,
+  newImage,
+  shared,
+  testImageLocation,
+  until,
+} from "./support/cloud";
 
 // In each of these, a compute host calls other services, where its account is no administrator.
 
@@ -33,8 +41,7 @@ async function notes(): Promise<string[]> {
 
 test.serial("actions: Nova passes no location from a user to Glance", async (t) => {
   const { api } = await member();
-  const image = await api.offered("image", "/v2/images", "images", "test");
-  const metadata = { location: `rbd://${await onHost("ceph fsid")}/images/${image!.id}/snap` };
+  const metadata = { location: await testImageLocation() };
   const refused = { message: /HTTP 403.*location is reserved/ };
   const name = "pointer";
   await t.throwsAsync(act({ createImage: { name, metadata } }), refused);
@@ -45,11 +52,8 @@ test.serial("actions: Nova passes no location from a user to Glance", async (t) 
   t.deepEqual(await api.get("image", `/v2/images?name=${name}`, "images"), []);
 
   // Without a microversion, Nova also changes the metadata of images.
-  const { id } = await api.ask("POST", "image", "/v2/images", {
-    container_format: "bare",
-    disk_format: "raw",
-  });
-  const answer = await fetch(`${api.endpoint("compute")}/images/${String(id)}/metadata`, {
+  const id = await newImage("relocated");
+  const answer = await fetch(`${api.endpoint("compute")}/images/${id}/metadata`, {
     method: "POST",
     headers: { "Content-Type": "application/json", "X-Auth-Token": api.header },
     body: JSON.stringify({ metadata }),

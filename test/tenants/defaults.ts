@@ -11,10 +11,12 @@ import {
   MACHINE,
   member,
   moves,
+  newImage,
   onHost,
   servers,
   site,
   stranger,
+  testImageLocation,
   until,
 } from "./support/cloud";
 
@@ -26,19 +28,6 @@ const portOf = async ({ id }: Thing): Promise<Json & Thing> =>
       await member()
     ).api.get<(Json & Thing)[]>("network", `/v2.0/ports?device_id=${id}`, "ports")
   )[0]!;
-
-const newImage = async (name: string): Promise<string> =>
-  String(
-    (
-      await (
-        await member()
-      ).api.ask("POST", "image", "/v2/images", {
-        name,
-        container_format: "bare",
-        disk_format: "raw",
-      })
-    ).id,
-  );
 
 test.serial(
   "defaults: an application credential can make the calls of its access rules, and no others",
@@ -108,8 +97,7 @@ test.serial(
     t.is(await onHost(curl), "1");
     await t.throwsAsync(onHost(`runuser -u glance -- ${curl}`));
     t.is(requests, 1);
-    const image = await me.api.offered("image", "/v2/images", "images", "test");
-    const url = `rbd://${await onHost("ceph fsid")}/images/${image!.id}/snap`;
+    const url = await testImageLocation();
     await t.throwsAsync(
       me.api.ask("POST", "image", `/v2/images/${await newImage("borrowed")}/locations`, { url }),
       { message: /HTTP 403/ },

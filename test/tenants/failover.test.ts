@@ -10,6 +10,7 @@ import {
   launch,
   member,
   moves,
+  newImage,
   openSite,
   servers,
   site,
@@ -36,11 +37,7 @@ test.serial("up makes a healthy cloud", async (t) => {
 
 test.serial("one controller imports the image that another has received", async (t) => {
   const { api } = await member();
-  const { id } = await api.ask("POST", "image", "/v2/images", {
-    container_format: "bare",
-    disk_format: "raw",
-  });
-  const image = `/v2/images/${String(id)}`;
+  const image = `/v2/images/${await newImage("staged")}`;
   const curl = (to: string, options: string): Promise<string> =>
     site.on(
       "ctl1",

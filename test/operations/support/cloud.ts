@@ -1,8 +1,7 @@
 import { once } from "node:events";
 import * as http from "node:http";
 import { json } from "node:stream/consumers";
-import { type Guest, Guests, keyFolder } from "../../../components/access/guests";
-import { eventually, type Json } from "../../../components/access/openstack";
+import { eventually } from "../../../components/access/openstack";
 import { committed } from "../../cloud/support/scratch";
 import { optionsOf } from "../../fixtures/config/fixtures";
 import { Site } from "../../sites/support/site";
@@ -53,19 +52,4 @@ export async function listen(): Promise<void> {
     });
   });
   await once(receiver.listen(9180, MACHINE).unref(), "listening");
-}
-
-export async function tenant(): Promise<Guests> {
-  const guests = new Guests(await site.admin(), "ops", keyFolder(site.stack));
-  await guests.prepare();
-  return guests;
-}
-
-/** The server that the first tests have booted. */
-export async function oldServer(guests: Guests): Promise<Guest> {
-  const { id, name } = (await guests.find("ops-old"))!;
-  const [found] = await (
-    await site.admin()
-  ).get<Json[]>("network", "/v2.0/floatingips", "floatingips");
-  return { id, name, floating: String(found!.floating_ip_address) };
 }

@@ -51,6 +51,19 @@ export const inServer = async ({ floating }: Guest, command: string): Promise<st
 export const onHost = (command: string, input = ""): Promise<string> =>
   site.on(HOST, command, input);
 
+/** The id of a member's image that has no data yet. */
+export async function newImage(name: string): Promise<string> {
+  const { api } = await member();
+  const image = { name, container_format: "bare", disk_format: "raw" };
+  return String((await api.ask("POST", "image", "/v2/images", image)).id);
+}
+
+/** Where Ceph has the test image's data. */
+export async function testImageLocation(): Promise<string> {
+  const image = await (await member()).api.offered("image", "/v2/images", "images", "test");
+  return `rbd://${await onHost("ceph fsid")}/images/${image!.id}/snap`;
+}
+
 /** Runs a command on a server's host. */
 export const beside = async (server: { id: string }, command: string): Promise<string> =>
   site.on(await hostOf(await site.admin(), server), command);
