@@ -1,5 +1,6 @@
 import type { Guests } from "../components/access/guests";
 import { eventually, type Json, type OpenStack, type Thing } from "../components/access/openstack";
+import { stretched } from "../components/core/time";
 import { seconds, sleep } from "../test/support/lab";
 
 const NAME = "bench-created";
@@ -73,16 +74,17 @@ export class Creations {
     return (await this.api.get<(Json & Thing)[]>(type, `/${key}/detail`, key)).filter(isOurs);
   }
 
-  /** When all have ended, or after ten minutes. Then it deletes them. */
+  /** When all have ended, or after ten minutes times `timeFactor`. Then it deletes them. */
   async result(): Promise<string> {
     await this.requests;
+    const end = this.began + stretched(LIMIT_MS);
     let counts;
     do {
       await sleep(10_000);
       counts = await eventually("lists of servers and volumes", 120, () =>
         Promise.all(KINDS.map((kind) => this.count(kind))),
       );
-    } while (counts.some(({ stuck }) => stuck > 0) && Date.now() < this.began + LIMIT_MS);
+    } while (counts.some(({ stuck }) => stuck > 0) && Date.now() < end);
     const after = seconds(Date.now() - this.began);
     for (const { key, type } of KINDS) await this.api.removeAll(type, `/${key}`, key, isOurs);
     return `After ${after} s: ${counts.map(({ text }) => text).join(". ")}`;
