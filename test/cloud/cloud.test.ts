@@ -17,6 +17,7 @@ import {
 import { withFewerChecks } from "../support/pace";
 import { scriptFile } from "../../components/core/document";
 import type { Frontend } from "../../components/core/service";
+import { stretched } from "../../components/core/time";
 import { servicesIn, servicesOf } from "../../components/services";
 import type { HostConfig } from "../../components/config";
 import { plainSecrets } from "../../components/secrets";
@@ -183,6 +184,19 @@ test.serial("launch boots a server, and prints a command that logs in", async (t
   t.is(await run("ssh", `${unknownHost} ${login!} id -un`.split(" "), 120), "debian\n");
 });
 
+test.serial("a snapshot of that server becomes an image", async (t) => {
+  t.timeout(10 * 60_000);
+  const [api, guests] = [await OpenStack.admin(lab.outputs), await launched()];
+  const { id } = (await guests.find("web"))!;
+  const made = await api.ask("POST", "compute", `/servers/${id}/action`, {
+    createImage: { name: "copy" },
+  });
+  await guests.isActive(id);
+  const image = `/v2/images/${String(made.image_id)}`;
+  t.like(await api.ask("GET", "image", image), { status: "active" });
+  await api.remove("image", image);
+});
+
 test.serial(
   "the dashboard shows that server in a real browser, and lets nobody in after logout",
   async (t) => {
@@ -210,7 +224,7 @@ if (release) {
   test.serial(
     "that server keeps running while compute hosts are drained and rebooted",
     async (t) => {
-      t.timeout(30 * 60_000);
+      t.timeout(stretched(30 * 60_000));
       const running = async (host: string): Promise<string> =>
         (await printed(`ssh ${host} virsh list --uuid`)).trim();
       const server = (await running("cmp1")) || (await running("cmp2"));
@@ -284,7 +298,7 @@ test.serial("Tempest's tests pass, through the public VIP", (t) => {
 
 if (release) {
   test.serial("optional services are added to a running cloud", async (t) => {
-    t.timeout(20 * 60_000);
+    t.timeout(stretched(20 * 60_000));
     for (const [i, name] of ["barbican", "heat"].entries())
       await scratch.pulumi("config", "set", "--path", `openstack-ha:services[${i}]`, name);
     t.is(await scratch.cloud("up", "--skip-first-server"), 0);
@@ -292,7 +306,7 @@ if (release) {
   });
 
   test.serial("Heat creates a network, a server and a volume from a template", async (t) => {
-    t.timeout(15 * 60_000);
+    t.timeout(stretched(15 * 60_000));
     const types = ["Cinder::Volume", "Neutron::Net", "Neutron::Subnet", "Nova::Server"];
     t.deepEqual(
       await createStack(await OpenStack.admin(lab.outputs)),
@@ -301,14 +315,14 @@ if (release) {
   });
 
   test.serial("a removed service stops, and comes back with its data", async (t) => {
-    t.timeout(30 * 60_000);
+    t.timeout(stretched(30 * 60_000));
     await removeAndAddHeat(t, lab, scratch.config);
   });
 
   test.serial(
     "the servers of a compute host that loses power start on another, and the host comes back",
     async (t) => {
-      t.timeout(20 * 60_000);
+      t.timeout(stretched(20 * 60_000));
       const api = await OpenStack.admin(lab.outputs);
       const guests = new Guests(api, "evacuated");
       const host = lab.cloud.hosts.find(({ roles }) => roles.includes("compute"))!.name;
@@ -367,7 +381,7 @@ test.serial("launch deletes its server, and its volume and network can be remove
 
 if (release) {
   test.serial("a compute host is replaced", async (t) => {
-    t.timeout(20 * 60_000);
+    t.timeout(stretched(20 * 60_000));
     await printed("ssh cmp2 touch /root/old");
     await printed("host replace cmp2");
     await printed("lab power off cmp2");
@@ -376,7 +390,7 @@ if (release) {
   });
 
   test.serial("all hosts lose power at once: the cloud comes back, with its data", async (t) => {
-    t.timeout(20 * 60_000);
+    t.timeout(stretched(20 * 60_000));
     await sql("CREATE DATABASE lost; CREATE TABLE lost.row (id INT PRIMARY KEY)");
     await sql("INSERT INTO lost.row VALUES (42)");
     for (const host of lab.cloud.hosts) await power(lab, "off", host.name);

@@ -6,6 +6,7 @@ import type { Cloud } from "../../components/config";
 import { eventually, type OpenStack, tokenRequest } from "../../components/access/openstack";
 import { onHost } from "../../components/access/ssh";
 import { collect } from "../../components/core/process";
+import { stretched } from "../../components/core/time";
 import { healthWithin, problems } from "../../components/guards/health";
 import { stackCloud } from "../../cli/project/stack";
 import { ROOT } from "../../components/core/paths";
@@ -79,9 +80,9 @@ export async function run(
 /** Milliseconds until every check of every host is healthy. @throws Error that names those that are not. */
 export async function untilHealthy(lab: Lab, limitSeconds: number): Promise<number> {
   const start = Date.now();
-  const wrong = problems(await healthWithin(lab.cloud, limitSeconds));
+  const wrong = problems(await healthWithin(lab.cloud, stretched(limitSeconds)));
   if (wrong.length === 0) return Date.now() - start;
-  throw new Error(`not healthy after ${limitSeconds} s: ${wrong.join("; ")}`);
+  throw new Error(`not healthy after ${stretched(limitSeconds)} s: ${wrong.join("; ")}`);
 }
 
 /** The checks of the last round keep a small machine busy for a while. */
@@ -288,5 +289,5 @@ type OptionName = keyof typeof OPTIONS;
 
 /** What a command of ./cloud prints. @throws Error if it fails. */
 export function printed(command: string): Promise<string> {
-  return run("./cloud", command.split(" "), 1200);
+  return run("./cloud", command.split(" "), stretched(1200));
 }
