@@ -9,6 +9,7 @@ import type { Guest, Guests } from "../components/access/guests";
 import { onHost } from "../components/access/ssh";
 import { eventually, type Json, OpenStack } from "../components/access/openstack";
 import { collect } from "../components/core/process";
+import { stretched } from "../components/core/time";
 import { program } from "../tools/program";
 import {
   failures,
@@ -646,8 +647,10 @@ async function healed(
   pings: Pinger,
   limitSeconds: number,
 ): Promise<void> {
-  const end = Date.now() + limitSeconds * 1000;
-  const left = (): number => Math.ceil((end - Date.now()) / 1000);
+  // Each wait applies the time factor to what is left.
+  const second = stretched(1000);
+  const end = Date.now() + limitSeconds * second;
+  const left = (): number => Math.ceil((end - Date.now()) / second);
   await eventually("an answer of the server", left(), () =>
     Promise.resolve(pings.samples.at(-1)?.ok ? true : undefined),
   );
