@@ -30,7 +30,11 @@ async function refusal(
     forget() { :; }
     ${scriptFile("release/stage.sh")}`;
   const params = { check: "status", commands: [], obsolete, said, stage: "check" };
-  const outcome = await room(t).apply(step({ params, script }));
+  const host = room(t);
+  const outcome = await host.apply(
+    step({ params, script: `exec 2>${host.at("errors")}\n${script}` }),
+  );
+  t.is(host.read("errors"), "");
   return outcome.status === 0
     ? ""
     : /expected the upgrade check.*(?=; log)/.exec(outcome.stderr)![0];
