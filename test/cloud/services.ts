@@ -71,11 +71,7 @@ export async function createStack(api: OpenStack): Promise<string[]> {
       },
     },
   };
-  await api.remove("orchestration", "/stacks/tried");
-  await eventually("no stack of an earlier run", 120, async () => {
-    const stacks = await api.get<Json[]>("orchestration", "/stacks", "stacks");
-    return stacks.length === 0 || undefined;
-  });
+  await deleteStack(api, "/stacks/tried");
   await api.ask("POST", "orchestration", "/stacks", body);
   const stack = await eventually("the stack created", 600, async () => {
     const found = await api.get<Json>("orchestration", "/stacks/tried", "stack");
@@ -85,6 +81,15 @@ export async function createStack(api: OpenStack): Promise<string[]> {
   });
   const path = `/stacks/tried/${String(stack.id)}`;
   const resources = await api.get<Json[]>("orchestration", `${path}/resources`, "resources");
-  await api.remove("orchestration", path);
+  await deleteStack(api, path);
   return resources.map(({ resource_type }) => String(resource_type)).sort();
+}
+
+/** Heat deletes in the background. Until it is done, the next test would find the stack's trust. */
+async function deleteStack(api: OpenStack, path: string): Promise<void> {
+  await api.remove("orchestration", path);
+  await eventually("no stack", 120, async () => {
+    const stacks = await api.get<Json[]>("orchestration", "/stacks", "stacks");
+    return stacks.length === 0 || undefined;
+  });
 }
