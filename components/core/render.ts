@@ -56,7 +56,7 @@ export function dropInPath(unit: string): string {
 /** For units that a failover needs, when all others want the processors too. */
 export const URGENT = "Nice=-10";
 
-/** For a program that polls. On a slow host, polling at the usual pace would take most of the processor. */
+/** For a program that polls or has time limits. On a slow host, polling at the usual pace would take most of the processor. */
 export function slowerPolling({ timeFactor }: Pick<Cloud, "timeFactor">): string[] {
   return timeFactor === 1 ? [] : [`Environment=TIME_FACTOR=${timeFactor}`];
 }

@@ -252,6 +252,15 @@ serial(
   },
 );
 
+serial("timeFactor stretches the time that a broker has to join", (t) => {
+  const r = broker(t, false);
+  r.program("timeout", `echo "$1" >>${r.at("host/limits")}; shift; "$@"`);
+  const env = { ...process.env, TIME_FACTOR: "10" };
+  t.is(spawnSync(r.at("bin/rejoin"), ["prepare", "ctl2", "ctl1"], { env }).status, 0);
+  const limits = new Set(r.read("host/limits").trim().split("\n").map(Number));
+  t.deepEqual([...limits], [300, 1200, 600, 3000]);
+});
+
 serial("a broker without data asks the next controller if one doesn't know it", (t) => {
   const r = broker(t, false);
   t.like(prepare(r, ["new"]), { status: 0, stdout: "" });

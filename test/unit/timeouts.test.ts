@@ -45,3 +45,19 @@ for (const [stack, column] of [
     }
   });
 }
+
+for (const [timeFactor, command, node] of [
+  [1, "40", undefined],
+  [2, "80", "14"],
+  [20, "120", "120"],
+] as const) {
+  test.serial(`timeFactor ${timeFactor} applies to both sides of Erlang's handshake`, async (t) => {
+    const plan = await planOf(
+      { ...readStackFile("Pulumi.libvirt.yaml"), hosts: HOSTS, timeFactor },
+      { stack: "libvirt" },
+    );
+    const { content } = filesOn(plan, "ctl1").get("/etc/rabbitmq/rabbitmq-env.conf")!;
+    t.is(/_CTL_.* net_setuptime (\d+)/.exec(content)?.[1], command);
+    t.is(/_SERVER_.* net_setuptime (\d+)/.exec(content)?.[1], node);
+  });
+}

@@ -2,7 +2,7 @@ import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../hosts/host";
-import { dropInPath, lines, MANAGED, secret } from "../../core/render";
+import { dropInPath, lines, MANAGED, secret, slowerPolling } from "../../core/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
@@ -18,7 +18,7 @@ import { AMQP, busAccounts } from "./accounts";
 import { METRICS_PORT, operations } from "./operations";
 import {
   BETWEEN_NODES,
-  ERLANG_TLS,
+  erlangTls,
   RABBIT_CERTIFICATES,
   rabbitListeners,
   rabbitTlsFiles,
@@ -136,6 +136,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
     [DROP_IN]: {
       content: lines(
         "[Service]",
+        ...slowerPolling(cloud),
         [`ExecStartPre=+${REJOIN} prepare`, host.name, ...others].join(" "),
       ),
     },
@@ -200,14 +201,13 @@ function rabbitmqEnv(cloud: Cloud, host: Pick<Host, "name" | "addresses">): stri
     `-kernel inet_dist_use_interface {${host.addresses.management.split(".").join(",")}}`,
     // Idle schedulers sleep at once instead of spinning: hosts are shared with other services.
     "+sbwt none +sbwtdcpu none +sbwtdio none",
-    ...(offersTls(cloud) ? [ERLANG_TLS] : []),
+    ...(offersTls(cloud) ? [erlangTls(cloud, "node")] : []),
     ...(schedulers ? [`+S ${schedulers}:${schedulers}`] : []),
   ];
   return `${[
     MANAGED,
     `NODENAME=rabbit@${host.name}`,
-    // On a busy host, a command takes longer than Erlang's 7 s to load TLS.
-    ...(offersTls(cloud) ? [`RABBITMQ_CTL_ERL_ARGS="${ERLANG_TLS} -kernel net_setuptime 40"`] : []),
+    ...(offersTls(cloud) ? [`RABBITMQ_CTL_ERL_ARGS="${erlangTls(cloud, "command")}"`] : []),
     `RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="${erlang.join(" ")}"`,
   ].join("\n")}\n`;
 }

@@ -12,12 +12,13 @@ me=rabbit@$host
 data=/var/lib/rabbitmq/mnesia
 was_full=/var/lib/openstack-ha/rabbitmq-disk-was-full
 least_mib=512
+factor=${TIME_FACTOR:-1}
 
 # The unit's output goes to a file, which a full disk would lose.
 log() { logger --tag rabbitmq "$*"; }
-ctl() { timeout "$1" rabbitmqctl --quiet "${@:2}" </dev/null; }
+ctl() { timeout $(($1 * factor)) rabbitmqctl --quiet "${@:2}" </dev/null; }
 has_data() { [[ -n $(find -H "$data" -mindepth 1 -print -quit 2>/dev/null) ]]; }
-accepts() { timeout 2 bash -c ">/dev/tcp/$1/5671 || >/dev/tcp/$1/5672" 2>/dev/null; }
+accepts() { timeout $((2 * factor)) bash -c ">/dev/tcp/$1/5671 || >/dev/tcp/$1/5672" 2>/dev/null; }
 
 disk_is_full() {
   local free
@@ -50,7 +51,7 @@ prepare() {
     ! has_data || runuser -u rabbitmq -- find -H "$data" -mindepth 1 -delete
     systemctl is-active --quiet rabbitmq-copy-queues.service ||
       systemd-run --quiet --no-block --collect --unit rabbitmq-copy-queues --property After=rabbitmq-server.service \
-        --property Restart=on-failure --property RestartSec=10 "$0" copy "$host"
+        --property Restart=on-failure --property RestartSec=10 --setenv "TIME_FACTOR=$factor" "$0" copy "$host"
     rm -f "$was_full"
     return
   done
@@ -71,10 +72,10 @@ copy() {
   queues=$(missing)
   [[ -n $queues ]] || return 0
   # Both commands fail for queues that are deleted meanwhile.
-  timeout 300 rabbitmq-queues grow "$me" all </dev/null >/dev/null || true
+  timeout $((300 * factor)) rabbitmq-queues grow "$me" all </dev/null >/dev/null || true
   while IFS=$'\t' read -r type name vhost; do
     # Debian has no wrapper for this one.
-    [[ $type != *stream* ]] || runuser -u rabbitmq -- env -C / timeout 60 /usr/lib/rabbitmq/bin/rabbitmq-streams --quiet \
+    [[ $type != *stream* ]] || runuser -u rabbitmq -- env -C / timeout $((60 * factor)) /usr/lib/rabbitmq/bin/rabbitmq-streams --quiet \
       add_replica --vhost "$vhost" "$name" "$me" </dev/null >/dev/null || true
   done <<<"$queues"
   queues=$(missing)

@@ -10,7 +10,7 @@ rejoin() { "$(param rejoin)" "$1" "$STEP_HOST"; }
 # The cluster has a majority without this node. If the node is down, a restart takes nothing.
 healthy() {
   local status all others
-  status=$(timeout $((20 * TIME_FACTOR)) rabbitmqctl --quiet --formatter json cluster_status 2>/dev/null </dev/null) || {
+  status=$(timeout 20 rabbitmqctl --quiet --formatter json cluster_status 2>/dev/null </dev/null) || {
     # A node that is only slow still counts for the majority. The watchdog ends one that hangs.
     (($? == 124)) && ! disagrees || return 0
     echo "no answer from rabbitmqctl cluster_status"

@@ -11,7 +11,20 @@ const IDENTITY = identityPath("controller", "rabbitmq");
 export const RABBIT_CERTIFICATES = [IDENTITY, TRUST_CONTROLLERS];
 /** The scripts know it too. */
 export const BETWEEN_NODES = "/etc/rabbitmq/between-nodes.config";
-export const ERLANG_TLS = `-proto_dist inet_tls -ssl_dist_optfile ${BETWEEN_NODES}`;
+
+/** How long Erlang waits for a new connection. */
+const SETUP_SECONDS = { default: 7, most: 120 } as const;
+
+/**
+ * Erlang's arguments. A command loads its TLS code after it has connected, so on a slow host both sides have to wait longer.
+ * A node waits as long for a dead one, so only timeFactor raises its limit.
+ */
+export function erlangTls({ timeFactor }: Cloud, side: "command" | "node"): string {
+  const usual = side === "command" ? 40 : SETUP_SECONDS.default;
+  const seconds = Math.min(usual * timeFactor, SETUP_SECONDS.most);
+  const limit = seconds === SETUP_SECONDS.default ? "" : ` -kernel net_setuptime ${seconds}`;
+  return `-proto_dist inet_tls -ssl_dist_optfile ${BETWEEN_NODES}${limit}`;
+}
 
 export function rabbitTlsFiles(cloud: Cloud, host: Pick<HostConfig, "name">): ServiceFiles {
   if (!offersTls(cloud)) return {};

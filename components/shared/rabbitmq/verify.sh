@@ -8,7 +8,7 @@ BETWEEN_NODES=/etc/rabbitmq/between-nodes.config
 in_node() {
   if [[ -e $BETWEEN_NODES ]]; then
     HOME=/var/lib/rabbitmq ERL_CRASH_DUMP_SECONDS=0 timeout 45 nice -n -10 erl +S 1 +sbwt none +sbwtdcpu none +sbwtdio none -noinput -start_epmd false \
-      -dist_listen false -sname "check$BASHPID@$STEP_HOST" -kernel logger_level none -kernel net_setuptime 40 \
+      -dist_listen false -sname "check$BASHPID@$STEP_HOST" -kernel logger_level none -kernel net_setuptime 120 \
       -proto_dist inet_tls -ssl_dist_optfile "$BETWEEN_NODES" \
       -eval "rpc:call('rabbit@$STEP_HOST', erlang, apply, [fun() -> $(sed '$s/[.]$//') end, []]), halt()."
   else
