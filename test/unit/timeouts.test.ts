@@ -53,7 +53,12 @@ for (const [timeFactor, command, node] of [
 ] as const) {
   test.serial(`timeFactor ${timeFactor} applies to both sides of Erlang's handshake`, async (t) => {
     const plan = await planOf(
-      { ...readStackFile("Pulumi.libvirt.yaml"), hosts: HOSTS, timeFactor },
+      {
+        ...readStackFile("Pulumi.libvirt.yaml"),
+        hosts: HOSTS,
+        security: { tls: "required" },
+        timeFactor,
+      },
       { stack: "libvirt" },
     );
     const { content } = filesOn(plan, "ctl1").get("/etc/rabbitmq/rabbitmq-env.conf")!;
