@@ -22,13 +22,18 @@ export const inFolder = (name: string): string => path.join(SUITE_FOLDER, name);
 
 const PREINSTALLED = inFolder("preinstalled.qcow2");
 
+/** By a difference, because the login can take a minute. */
+async function moveClock(name: string, seconds: number): Promise<void> {
+  if (Math.abs(seconds) > 5) await ssh(name, `date --set '${seconds} seconds'`);
+}
+
 // A saved machine's clock stands still, and apt refuses package lists from the future.
 test.before(async (t) => {
   if (!fs.existsSync(sshConfig(STACK))) return;
   await Promise.all(
     stackCloud(STACK).hosts.map(({ name }) =>
-      ssh(name, "true").then(
-        () => ssh(name, `date --set @${Date.now() / 1000}`),
+      ssh(name, "date +%s").then(
+        (time) => moveClock(name, Math.round(Date.now() / 1000 - Number(time))),
         (error: unknown) => {
           t.log(`the clock of ${name} is not set: ${String(error)}`);
         },
