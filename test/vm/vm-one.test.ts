@@ -111,6 +111,18 @@ stage("Ceph is on a block device, and Open vSwitch in the kernel", async (t) => 
   t.is(await ssh(HOST, "ovs-appctl dpctl/dump-dps"), "system@ovs-system");
 });
 
+stage("the folders that users can fill have a limit, as their daemons see them", async (t) => {
+  for (const [unit, folder] of Object.entries({
+    "glance-api": "/var/lib/glance/staging",
+    "cinder-volume": "/var/lib/cinder/conversion",
+    libvirtd: "/var/lib/libvirt/qemu/save",
+    "nova-compute": "/var/lib/nova/instances/_base",
+  })) {
+    const mount = `findmnt --task $(systemctl show -P MainPID ${unit}) -rno SOURCE,VFS-OPTIONS ${folder}`;
+    t.regex(await ssh(HOST, mount), /^\/dev\/loop\d+ rw,/, unit);
+  }
+});
+
 stage("a server is ACTIVE with a volume, and AppArmor confines it", async (t) => {
   const { id } = await server();
   const { id: volumeId } = await volume();

@@ -35,7 +35,8 @@ export function importFiles(cloud: Cloud, port: number): ServiceFiles {
       content: lines(
         "[Service]",
         `ExecStartPre=+/usr/sbin/nft --file ${RULES}`,
-        `ExecStartPre=+${MOUNT} ${STAGING} ${cloud.glance.stagingGiB} glance`,
+        // In a unit of its own. Even with "+", Glance's sandbox refuses loop devices, and hides a mount from the next command.
+        `ExecStartPre=+/usr/bin/systemd-run --collect --service-type=oneshot --unit=glance-staging ${MOUNT} ${STAGING} ${cloud.glance.stagingGiB} glance`,
       ),
     },
   };
