@@ -245,7 +245,7 @@ export function uwsgiIni(cloud: Cloud, app: Uwsgi): string {
       "enable-threads = true",
       `gid = ${app.account}`,
       // A worker that hangs on a request is replaced after this many seconds.
-      `harakiri = ${REQUEST_SECONDS}`,
+      `harakiri = ${REQUEST_SECONDS * cloud.timeFactor}`,
       "ignore-sigpipe = true",
       "ignore-write-errors = true",
       "lazy-apps = true",

@@ -45,6 +45,13 @@ test.serial("an API is drained for longer than HAProxy needs to check it", async
   }
 });
 
+test.serial("timeFactor stretches the time that an API has for a request", async (t) => {
+  const plan = await planOf({ ...readStackFile("Pulumi.controllers.yaml"), timeFactor: 7 });
+  const files = filesOn(plan, "ctl1");
+  t.regex(files.get("/etc/haproxy/haproxy.cfg")!.content, /^ +timeout server 35m$/m);
+  t.regex(files.get("/etc/keystone/keystone-uwsgi.ini")!.content, /^harakiri = 4200$/m);
+});
+
 const clocks = (...ranges: [number, number][]) =>
   [
     ...wrongClocks(new Map(ranges.map(([least, most], i) => [`ctl${i + 1}`, { least, most }]))),

@@ -173,7 +173,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       `timeout connect ${former["haproxy.connectTimeout"] ?? `${proxyConnectSeconds}s`}`,
       "timeout http-request 10s",
       "timeout queue 1m",
-      `timeout server ${haproxy.serverTimeout}`,
+      `timeout server ${answerTimeout(cloud)}`,
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
     section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
@@ -314,6 +314,11 @@ function relay(cloud: Cloud, frontend: Frontend, { name, addresses }: HostConfig
     `timeout server ${longTimeout(cloud, frontend)}`,
     `server ${name} ${addresses.management}:${frontend.port}`,
   ]);
+}
+
+/** How long an API may work on a request. */
+function answerTimeout({ haproxy, timeFactor }: Cloud): string {
+  return haproxy.serverTimeout.replace(/^\d+/, (amount) => String(Number(amount) * timeFactor));
 }
 
 function longTimeout({ former }: Cloud, { singleWriter }: Frontend): string {

@@ -15,7 +15,7 @@ const haproxy = z
     ),
     serverTimeout: haproxyDuration
       .describe(
-        "HAProxy closes a connection that is idle this long. Default 5m: attaching a volume can take minutes.",
+        "HAProxy closes a connection that is idle this long. For an API's answer, it waits timeFactor times as long. Default 5m: attaching a volume can take minutes.",
       )
       .default("5m"),
     maxconn: integer(100, 1000000, 10000).describe(
