@@ -52,6 +52,16 @@ test.serial("timeFactor stretches the time that an API has for a request", async
   t.regex(files.get("/etc/keystone/keystone-uwsgi.ini")!.content, /^harakiri = 4200$/m);
 });
 
+test.serial("timeFactor stretches the waits for an image and for a server's port", async (t) => {
+  const plan = await planOf({ ...readStackFile("Pulumi.dev.yaml"), timeFactor: 20 });
+  const { content } = filesOn(plan, "ctl1").get("/etc/haproxy/haproxy.cfg")!;
+  t.is(/^listen glance$.*?timeout server (\S+)/ms.exec(content)![1], "20h");
+  t.regex(
+    filesOn(plan, "cmp1").get("/etc/nova/nova.conf")!.content,
+    /^vif_plugging_timeout = 6000$/m,
+  );
+});
+
 const clocks = (...ranges: [number, number][]) =>
   [
     ...wrongClocks(new Map(ranges.map(([least, most], i) => [`ctl${i + 1}`, { least, most }]))),

@@ -321,8 +321,10 @@ function answerTimeout({ haproxy, timeFactor }: Cloud): string {
   return haproxy.serverTimeout.replace(/^\d+/, (amount) => String(Number(amount) * timeFactor));
 }
 
-function longTimeout({ former }: Cloud, { singleWriter }: Frontend): string {
-  return former[singleWriter ? "haproxy.databaseTimeout" : "haproxy.patientTimeout"] ?? "1h";
+function longTimeout({ former, timeFactor }: Cloud, { singleWriter }: Frontend): string {
+  return singleWriter
+    ? (former["haproxy.databaseTimeout"] ?? "1h")
+    : (former["haproxy.patientTimeout"] ?? `${timeFactor}h`);
 }
 
 const relaySocket = (frontend: Frontend, server: string): string =>

@@ -370,6 +370,8 @@ function novaComputeConf(target: Target): IniSections {
       reserved_host_memory_mb: memoryMiB,
       // A host that lost power starts its guests again.
       resume_guests_state_on_host_boot: true,
+      // A new server fails if Neutron hasn't reported its port by then. Nova's own limit is 300 s.
+      ...(cloud.timeFactor > 1 && { vif_plugging_timeout: 300 * cloud.timeFactor }),
     },
     // For the host name on a config drive.
     api: { dhcp_domain: cloud.neutron.domain },
