@@ -104,7 +104,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
           .join(" "),
         ...(observed ? ["observed"] : []),
         ...(costly ? ["costly"] : []),
-        ...(has("timeout tunnel 1h") ? ["patient"] : []),
+        ...(has(`timeout tunnel ${timeFactor}h`) ? ["patient"] : []),
         ...(has(
           `http-check send meth GET uri ${check} hdr User-Agent haproxy-check hdr Host ${vips.public}`,
         )
@@ -142,7 +142,7 @@ test("HAProxy offers each frontend of the catalogue on its VIPs, and asks it as 
       for (const side of ["client", "server"]) {
         t.deepEqual(
           lines.filter((line) => line.startsWith(`timeout ${side} `)),
-          patient ? [`timeout ${side} 1h`] : [],
+          patient ? [`timeout ${side} ${name === "mariadb" ? 1 : timeFactor}h`] : [],
           name,
         );
       }
