@@ -132,7 +132,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       pulumi.output(planned).apply(resolve),
     );
     await guards.beforeSteps(values, texts.size > 0);
-    // The output of a step that failed or was left out is unknown, and then this doesn't run.
+    // The output of a step that failed, or waited for one that did, is unknown, and then this doesn't run.
     pulumi
       .all([
         ...commands.map(({ stdout }) => stdout),

@@ -20,6 +20,8 @@ interface Work {
   readonly timeout: number;
 }
 
+export type Answers = Readonly<Record<string, string>>;
+
 /** Seconds for dialling and for what a run does around its script. */
 const TIMEOUT_MARGIN = 240;
 
@@ -81,15 +83,20 @@ export class Step extends command.remote.Command {
     );
   }
 
-  /** What its script answered (`answer NAME VALUE` in the script), by name. Known from the state, once it has run. */
-  get answers(): pulumi.Output<Readonly<Record<string, string>>> {
-    return this.stdout.apply((text) =>
-      Object.fromEntries(
-        text
-          .split("\n")
-          .slice(1)
-          .map((line) => /^(\S*) ?(.*)$/.exec(line)!.slice(1) as [string, string]),
-      ),
+  /**
+   * What its script answered (`output NAME VALUE` in the script), by name. Known from the state, once it has run.
+   * Undefined for a new step that `--target` or `--exclude` leaves out.
+   */
+  get answers(): pulumi.Output<Answers | undefined> {
+    return this.stdout.apply((text: string | undefined) =>
+      text === undefined
+        ? undefined
+        : Object.fromEntries(
+            text
+              .split("\n")
+              .slice(1)
+              .map((line) => /^(\S*) ?(.*)$/.exec(line)!.slice(1) as [string, string]),
+          ),
     );
   }
 }

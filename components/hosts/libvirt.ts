@@ -82,7 +82,8 @@ export class Libvirt extends pulumi.ComponentResource {
       environment: imageEnvironment(),
       dependsOn: [machine],
     });
-    return built.stdout.apply((text) => text.trim().split("\n").at(-1) as string);
+    // There is no text if `--target` or `--exclude` leaves the build out.
+    return built.stdout.apply((text: string | undefined) => text?.trim().split("\n").at(-1) ?? "");
   }
 
   private plan(host: HostConfig, machine: pulumi.Resource): pulumi.Resource {

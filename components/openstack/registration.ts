@@ -4,6 +4,7 @@ import type { Cloud } from "../config";
 import { OTHER } from "../config/secret-names";
 import type { Context } from "../core/deploy";
 import { type Frontend, isApi, type Service } from "../core/service";
+import type { Answers } from "../core/step";
 import { authorities } from "../security/identities";
 import { offersTls, requiresTls } from "../security/stages";
 import { type ServiceName, servicesIn } from "../services";
@@ -35,7 +36,7 @@ export class Registration extends pulumi.ComponentResource {
   constructor(
     context: Context,
     identity: readonly pulumi.Resource[],
-    roles: pulumi.Output<Readonly<Record<string, string>>>,
+    roles: pulumi.Output<Answers | undefined>,
   ) {
     super("openstack-ha:openstack:Registration", "registration", {}, context.inCloud);
 
@@ -78,7 +79,7 @@ export class Registration extends pulumi.ComponentResource {
     account: string,
     granted: readonly string[],
     project: openstack.identity.Project,
-    roles: pulumi.Output<Readonly<Record<string, string>>>,
+    roles: pulumi.Output<Answers | undefined>,
     options: pulumi.CustomResourceOptions,
   ): pulumi.Resource[] {
     const { cloud, secrets } = context;
@@ -95,7 +96,8 @@ export class Registration extends pulumi.ComponentResource {
             `registration-role-${name}-${role}`,
             {
               projectId: project.id,
-              roleId: roles.apply((ids) => ids[role] ?? missingRole(role)),
+              // If the step that asks for the ids is left out, Pulumi creates nothing that depends on it.
+              roleId: roles.apply((ids) => (ids ? (ids[role] ?? missingRole(role)) : "")),
               userId,
             },
             // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
