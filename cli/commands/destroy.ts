@@ -5,7 +5,7 @@ import { stackFile } from "../project/stack-file";
 import { announce, ask } from "../terminal";
 import { COULD_NOT_RUN } from "../program";
 import { openStack, operate, forgetPending } from "../project/engine";
-import { execute } from "../../components/core/process";
+import { collect, execute } from "../../components/core/process";
 import { Progress } from "../progress";
 import { cloudFolder, scriptPath } from "../../components/core/paths";
 import { PARALLEL, pulumi } from "../../components/core/pulumi";
@@ -29,10 +29,10 @@ export async function run(
   // Works even if other options have mistakes.
   const backend = (stackFile(name)["openstack-ha:backend"] ?? "lab") as Cloud["backend"];
   announce({ backend, hosts: known, stack: name });
+  const beside = resources.filter(
+    (each) => each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each),
+  );
   if (backend !== "lab" && !yes) {
-    const beside = resources.filter(
-      (each) => each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each),
-    );
     const also =
       beside.length > 0
         ? ` It deletes what your program declares beside the cloud: ${beside.map(({ urn }) => nameOf(urn)).join(", ")}.`
@@ -57,20 +57,28 @@ export async function run(
     known.map((host) => host.name),
   );
   progress.begin("destroy");
-  await operate(progress, [
-    "destroy",
-    "--yes",
-    "--skip-preview",
-    `--parallel=${PARALLEL}`,
-    ...flags,
-  ]);
+  const destroy = (more: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> =>
+    operate(
+      progress,
+      ["destroy", "--yes", "--skip-preview", `--parallel=${PARALLEL}`, ...more],
+      env,
+    );
+  const hasLab = (): boolean => labOwner(name) === projectName();
+  // What libvirt has deleted must not stay in the state of an interrupted run.
+  if (flags.length > 0 || backend === "libvirt") await destroy(flags);
+  else {
+    // These may need the cloud's APIs.
+    if (beside.length > 0)
+      await destroy(["--target-dependents", ...beside.map(({ urn }) => `--target=${urn}`)]);
+    // A running lab would take the processors.
+    if (hasLab()) await powerOff(name);
+    // The rest can be deleted twice, so Pulumi need not write the whole state after each of hundreds of steps.
+    await destroy([], { PULUMI_SKIP_CHECKPOINTS: "true" });
+  }
   // A flag such as --target leaves the rest.
   if (flags.length > 0 && (await openStack(name)).resources.length > 0) return 0;
   if (pending.length > 0) forgetPending(name);
-  if (
-    labOwner(name) === projectName() &&
-    (await execute(scriptPath("lab/lab"), ["destroy", name])) !== 0
-  )
+  if (hasLab() && (await execute(scriptPath("lab/lab"), ["destroy", name])) !== 0)
     return COULD_NOT_RUN;
   const folder = cloudFolder(name);
   // Servers (VMs) on bare metal run on, and this has the only key to them.
@@ -82,4 +90,9 @@ export async function run(
     if (fs.existsSync(each) && fs.readdirSync(each).length === 0) fs.rmdirSync(each);
   console.log(`done: the seed stays in Pulumi.${name}.yaml for the next up`);
   return 0;
+}
+
+async function powerOff(lab: string): Promise<void> {
+  const { status, stderr } = await collect(scriptPath("lab/lab"), ["power", lab, "off", "--all"]);
+  if (status !== 0) console.error(`warning: the lab runs until it is deleted: ${stderr.trim()}`);
 }
