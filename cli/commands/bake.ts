@@ -1,5 +1,4 @@
-import { imageSpecs } from "../../components/hosts/lab";
-import { sortedJson } from "../../components/core/document";
+import { imageSpecs } from "../../components/hosts/lab-image";
 import { Secrets } from "../../components/secrets";
 import { execute } from "../../components/core/process";
 import { stackCloud } from "../project/stack";
@@ -10,9 +9,9 @@ export async function run(stack: string): Promise<number> {
   const cloud = stackCloud(stack);
   // Names and versions of secrets, never a value.
   const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
-  for (const [name, spec] of imageSpecs(cloud, secrets)) {
+  for (const [name, environment] of imageSpecs(cloud, secrets)) {
     console.log(`image ${name}`);
-    process.env.LAB_SPEC = sortedJson(spec);
+    Object.assign(process.env, environment);
     if ((await execute(scriptPath("lab/lab"), ["image"])) !== 0) return 1;
   }
   return 0;

@@ -36,12 +36,17 @@ export function scriptPath(name: string): string {
  * equal on every machine: relative, and without resolving links.
  */
 export function scriptCommand(name: string): string {
+  const command = scriptFromProgram(name);
+  return /^[\w./-]+$/.test(command) ? command : quoted(command);
+}
+
+/** The same path without quotes. */
+export function scriptFromProgram(name: string): string {
   const here = process.cwd();
   const scripts = fs.realpathSync(scriptPath(""));
   const usual = foldersUp(here)
     .flatMap((folder) => [folder, path.join(folder, "node_modules", NAMESPACE)])
     .map((folder) => path.join(folder, "scripts"))
     .find((folder) => fs.existsSync(folder) && fs.realpathSync(folder) === scripts);
-  const command = path.relative(here, path.join(usual ?? scripts, name));
-  return /^[\w./-]+$/.test(command) ? command : quoted(command);
+  return path.relative(here, path.join(usual ?? scripts, name));
 }

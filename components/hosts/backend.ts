@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import type { Secrets } from "../secrets";
-import type { Host } from "./host";
+import type { BackendArgs, Host } from "./host";
 import { Inventory } from "./inventory";
 import { Lab } from "./lab";
 import { Libvirt } from "./libvirt";
@@ -12,24 +12,21 @@ export function hosts(
   cloud: Cloud,
   secrets: Secrets,
   options: pulumi.ComponentResourceOptions,
+  known: BackendArgs["known"] = [],
 ): readonly Host[] {
   // The only controller would have to fence itself.
-  return ofBackend(cloud, secrets, options).map(({ fencing, ...host }) =>
+  return ofBackend({ cloud, secrets, known }, options).map(({ fencing, ...host }) =>
     fencing && !isOnlyController(cloud, host) ? { ...host, fencing } : host,
   );
 }
 
-function ofBackend(
-  cloud: Cloud,
-  secrets: Secrets,
-  options: pulumi.ComponentResourceOptions,
-): readonly Host[] {
-  switch (cloud.backend) {
+function ofBackend(args: BackendArgs, options: pulumi.ComponentResourceOptions): readonly Host[] {
+  switch (args.cloud.backend) {
     case "lab":
-      return new Lab("lab", { cloud, secrets }, options).hosts;
+      return new Lab("lab", args, options).hosts;
     case "inventory":
-      return new Inventory("inventory", { cloud, secrets }, options).hosts;
+      return new Inventory("inventory", args, options).hosts;
     case "libvirt":
-      return new Libvirt("libvirt", { cloud, secrets }, options).hosts;
+      return new Libvirt("libvirt", args, options).hosts;
   }
 }

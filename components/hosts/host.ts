@@ -8,6 +8,8 @@ import type { Fencing } from "./fencing";
 export interface BackendArgs {
   readonly cloud: Cloud;
   readonly secrets: Secrets;
+  /** The hosts that the state has. Default none. */
+  readonly known?: readonly Pick<HostConfig, "name" | "rebuild">[];
 }
 
 /**

@@ -1,17 +1,12 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { type Cloud, type HostConfig, type NetworkName } from "../config";
-import { optionalServices } from "../config/secret-names";
-import type { Secrets } from "../secrets";
-import { RUNNER } from "../core/document";
-import { installContent } from "../core/service";
-import { servicesIn, servicesOf } from "../services";
-import { sortedJson, stepDocument } from "../core/document";
+import { sortedJson } from "../core/document";
 import { bmcFencing } from "./fencing";
-import { connection, localCommand, SUITE, createdNics } from "./created";
+import { connection, localCommand, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
 import { leastMemoryMiB } from "./memory";
-import { runnerScript } from "./runner";
+import { imageName, imageSpecs, needsImage } from "./lab-image";
 import { scriptCommand } from "../core/paths";
 import { ownerRecord } from "./lab-owner";
 import { createdPort, EXTERNAL, hasExternal, ownNetworks } from "../config/layout";
@@ -42,9 +37,19 @@ export class Lab extends pulumi.ComponentResource {
       "network --delete",
     );
     const images = new Map(
-      [...imageSpecs(cloud, args.secrets)].map(([image, spec]) => [
+      [...imageSpecs(cloud, args.secrets)].map(([image, environment]) => [
         image,
-        this.run(`image-${image}`, "image", spec, [machine]),
+        localCommand(
+          this,
+          `lab-image-${image}`,
+          {
+            create: `${LAB} image`,
+            environment,
+            dependsOn: [machine],
+          },
+          // A new image takes minutes, and never changes a host that exists.
+          needsImage(image, cloud, args.known) ? {} : { ignoreChanges: ["environment"] },
+        ),
       ]),
     );
 
@@ -177,52 +182,6 @@ function networkSpec(cloud: Cloud): object {
 
 function diskSpec(cloud: Cloud, { name }: HostConfig): object {
   return { lab: cloud.stack, name, sizeGiB: cloud.ceph.osdFileGiB };
-}
-
-/** Hosts with the same roles share an image. */
-function imageName(host: Pick<HostConfig, "roles">): string {
-  return host.roles.join("-");
-}
-
-/** What each image of a lab is made of, by the image's name. */
-export function imageSpecs(
-  cloud: Pick<Cloud, "hosts" | "services">,
-  secretsFrom: Pick<Secrets, "ref">,
-): ReadonlyMap<string, object> {
-  const hosts = new Map(cloud.hosts.map((host) => [imageName(host), host]));
-  return new Map(
-    [...hosts].map(([name, host]) => [name, imageSpec(cloud, name, host, secretsFrom)]),
-  );
-}
-
-/** An image is baked by the very install steps that a host would run, so that these find their work done. */
-function imageSpec(
-  { hosts }: Pick<Cloud, "hosts">,
-  name: string,
-  host: Pick<HostConfig, "roles">,
-  secretsFrom: Pick<Secrets, "ref">,
-): object {
-  // With all optional services, so that a change of `services` needs no new image.
-  const cloud = { hosts, services: [...optionalServices] };
-  return {
-    role: name,
-    suite: SUITE,
-    base: ["iputils-ping", "less", "vim-tiny"],
-    runner: { path: RUNNER, install: runnerScript() },
-    // Of all that the roles carry, also where a host is drained: an image changes with the packages and nothing else.
-    steps: servicesOf(cloud, { roles: host.roles })
-      .filter(({ packages }) => packages.length > 0)
-      .map((entry) => ({
-        name: `${entry.name}-install`,
-        stdin: stepDocument({
-          ...installContent(entry, { services: servicesIn(cloud) }),
-          service: entry.name,
-          stage: "install",
-          host: { name: "image" },
-          secretsFrom,
-        }),
-      })),
-  };
 }
 
 function hostSpec(cloud: Cloud, host: HostConfig, authorizedKey: string): object {

@@ -4,7 +4,7 @@ import type { Cloud } from "../config";
 import { once } from "../config/once";
 import { DEBIANS_RELEASE, type Lock, parseLock } from "../config/release";
 import { PATCHED, scriptFile } from "../core/document";
-import { ROOT, scriptPath } from "../core/paths";
+import { ROOT, scriptFromProgram, scriptPath } from "../core/paths";
 import { digest, MANAGED } from "../core/render";
 import type { ServiceFile, ServiceFiles } from "../core/service";
 
@@ -25,6 +25,13 @@ export const shippedLock = ({ release }: Cloud): string => `release/${release}.t
 
 export function lockFile(cloud: Cloud): string {
   return hasOwnLock(cloud) ? path.join(ROOT, cloud.updates.lock!) : scriptPath(shippedLock(cloud));
+}
+
+/** The same for a local command, as in `scriptCommand`. */
+export function lockFromProgram(cloud: Cloud): string {
+  return hasOwnLock(cloud)
+    ? path.relative(process.cwd(), lockFile(cloud))
+    : scriptFromProgram(shippedLock(cloud));
 }
 
 export const lockOf = once((cloud: Cloud): Lock =>

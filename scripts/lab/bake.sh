@@ -2,8 +2,16 @@
 # Bakes one layer: bake.sh BUILD BASE RUNNER STEPS. Runs in a mount and a process namespace of its own (image.sh).
 set -euo pipefail
 build=$1 base=$2 runner=$3 steps=$4 root=$1/root
+umask 022
 
-stage() { printf '## %s\n' "$*"; }
+stage() { printf 'after %d s\n## %s\n' "$SECONDS" "$*"; }
+
+# OpenStack's own code is built meanwhile, on another core.
+home=$(jq -r '.environment.home // empty' "$build/spec.json")
+if [[ -n $home ]]; then
+  python3 -B "${0%/*}/../release/build.py" "$home" "$(jq -r .environment.lock "$build/spec.json")" >"$build/packed" &
+  packing=$!
+fi
 
 stage 'mounts'
 mount --make-rprivate /
@@ -43,12 +51,38 @@ cp "$build/proxy.conf" "$root/etc/apt/apt.conf.d/00bake"
 stage 'apt-get update'
 in_root apt-get update -q
 in_root sh -s <"$build/install"
+
+# Each package would compile its own Python files, on one core. The stage 'bytecode' does that for all.
+[[ ! -e $root/usr/bin/py3compile ]] || mount --bind "$root/usr/bin/true" "$root/usr/bin/py3compile"
+
+# In one run, since each run of apt reads all lists, and ends with the same triggers. The steps then find their packages.
+mapfile -t packages < <(jq -r '[.steps[].stdin | fromjson? | .params.packages[]] | unique[]' "$build/spec.json")
+if ((${#packages[@]})); then
+  stage "${#packages[@]} packages"
+  in_root SYSTEMD_OFFLINE=1 apt-get install -qy --no-install-recommends -o Dpkg::Use-Pty=0 "${packages[@]}"
+fi
 for ((i = 0; i < steps; i++)); do
   stage "step $(<"$build/steps/$i.name")"
   start=$SECONDS
   in_root "$runner" --bake <"$build/steps/$i"
   echo "$(<"$build/steps/$i.name"): $((SECONDS - start)) s"
 done
+
+if [[ -n $home ]]; then
+  stage "environment $home"
+  wait "$packing"
+  mkdir -p "$root$home"
+  tar -xz --no-same-owner --no-same-permissions -C "$root$home" -f "$(<"$build/packed")"
+fi
+
+if mountpoint -q "$root/usr/bin/py3compile"; then
+  stage bytecode
+  umount "$root/usr/bin/py3compile"
+  unused=$(jq -r '["/tests/"] + [.environment.replaces[]? | "/dist-packages/\(.)/"] | join("|")' "$build/spec.json")
+  # Some packages have templates that don't compile.
+  in_root python3 -W ignore -m compileall -qq -j 0 -x "$unused" /usr/lib/python3 /usr/share ${home:+"$home/lib"} || (($? == 1))
+  [[ -z $home ]] || touch "$root$home/compiled"
+fi
 
 stage 'units off'
 # Again for units that a package enabled without asking the presets.

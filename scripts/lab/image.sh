@@ -25,8 +25,9 @@ verb_image() {
 
   base=$(jq -cS --arg f "$IMAGE_FORMAT" --arg arch "$(dpkg --print-architecture)" \
     '{format: $f, arch: $arch, suite, base: (.base | sort)}' <<<"$SPEC" | hash_key)
-  # Without the runner: it is how a layer is baked, not what is in it, and a host is given its own.
-  key=$(jq -cS --arg base "$base" '. + {base: $base} | del(.runner.install)' <<<"$SPEC" | hash_key)
+  # Without the runner: it is how a layer is baked, not what is in it, and a host is given its own. The environment's name has
+  # the digest of its lock file, wherever that is.
+  key=$(jq -cS --arg base "$base" '. + {base: $base} | del(.runner.install, .environment.lock)' <<<"$SPEC" | hash_key)
   dir=$CACHE/images/$role/$key
 
   if [[ -e $dir/base && -e $CACHE/images/base/$base/root && $(readlink "$CACHE/images/$role/current") == "$key" ]]; then
@@ -192,9 +193,10 @@ image_role() {
   begin_build "$CACHE/images/$role"
   mkdir -p "$BUILD"/{layer,work,root,archives,lists,steps}
   : >"$log"
+  jq -cS . <<<"$SPEC" >"$BUILD/spec.json"
   image_sources "$(jq -r .suite <<<"$SPEC")" >"$BUILD/sources.list"
   apt-config dump --format '%F "%v";%n' Acquire::http::Proxy Acquire::https::Proxy >"$BUILD/proxy.conf"
-  jq -j .runner.install <<<"$SPEC" >"$BUILD/install"
+  jq -j '.runner.install // env.LAB_RUNNER' <<<"$SPEC" >"$BUILD/install"
   count=$(jq '.steps | length' <<<"$SPEC")
   local i
   for ((i = 0; i < count; i++)); do
@@ -203,11 +205,10 @@ image_role() {
   done
   # Hard links: each bake has an archive folder of its own (apt locks it), and none downloads a package twice.
   find "$CACHE/apt/archives" -name '*.deb' -exec ln -t "$BUILD/archives" {} +
-  logged "image $role" "$log" 1800 -- \
+  logged "image $role" "$log" 1800 --mount-proc -- \
     env ALLOWED_UNITS="${ALLOWED_UNITS[*]}" bash "$HERE/bake.sh" "$BUILD" "$CACHE/images/base/$base/root" "$runner" "$count"
   find "$BUILD/archives" -maxdepth 1 -name '*.deb' -links 1 -exec ln -f -t "$CACHE/apt/archives" {} +
-  rm -rf "$BUILD"/{work,root,archives,lists,steps,sources.list,proxy.conf}
-  jq -cS . <<<"$SPEC" >"$BUILD/spec.json"
+  rm -rf "$BUILD"/{work,root,archives,lists,steps,sources.list,proxy.conf,packed}
   printf '%s\n' "$base" >"$BUILD/base"
   finish_build "$CACHE/images/$role/$key"
 }

@@ -1,4 +1,7 @@
-"""Build a release's Python environment for the hosts. If its content changes, raise RECIPE in components/release/environment.ts."""
+"""Build a release's Python environment for the hosts. If its content changes, raise RECIPE in components/release/environment.ts.
+
+Usage: build.py PATH_ON_HOST LOCK_FILE. It prints the path of the archive.
+"""
 
 import os
 import re
@@ -121,3 +124,7 @@ def archive(home: Path, lock: Path) -> Path:
             (work / "packed").rename(packed)
             shutil.rmtree(work)
     return packed
+
+
+if __name__ == "__main__":
+    print(archive(Path(sys.argv[1]), Path(sys.argv[2])))
