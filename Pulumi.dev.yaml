@@ -1,8 +1,7 @@
 # yaml-language-server: $schema=./config.schema.json
 #
-# The development stack: a whole cloud as containers on this machine, with the roles of controller, network and storage on
-# the same three hosts. Every option, its default and its reason are in docs/options.md, and show up in an editor that
-# reads the line above.
+# The development stack, and the lab that `init` writes: a whole cloud as three containers on this machine. Every option,
+# its default and its reason are in docs/options.md, and show up in an editor that reads the line above.
 config:
   openstack-ha:region: RegionOne
   openstack-ha:backend: lab
@@ -16,8 +15,6 @@ config:
   openstack-ha:content: {debianImage: true}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:
-    - {name: ctl1, roles: [controller, network, storage], id: 11, failureDomain: rack1}
-    - {name: ctl2, roles: [controller, network, storage], id: 12, failureDomain: rack2}
-    - {name: ctl3, roles: [controller, network, storage], id: 13, failureDomain: rack3}
-    - {name: cmp1, roles: [compute], id: 21, failureDomain: rack1}
-    - {name: cmp2, roles: [compute], id: 22, failureDomain: rack2}
+    - {name: ctl1, roles: [controller, compute, network, storage], id: 11, failureDomain: rack1}
+    - {name: ctl2, roles: [controller, compute, network, storage], id: 12, failureDomain: rack2}
+    - {name: ctl3, roles: [controller, compute, network, storage], id: 13, failureDomain: rack3}

@@ -1,7 +1,8 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { dashboardUrl } from "./core/url";
-import { type Cloud, type CloudOptions, loadCloud, loadSource, loadStackSecrets } from "./config";
+import { type Cloud, type CloudOptions, cloudOf, loadSource, loadStackSecrets } from "./config";
+import { firstValuesIn } from "./config/first-values";
 import { type Deployed, Deployment } from "./core/deploy";
 import { Journal } from "./core/journal";
 import { type CloudOutputs, outputs } from "./core/outputs";
@@ -9,6 +10,8 @@ import { currentState, failAtEnd, forOperator, hasEngine, whenInterrupted } from
 import { CLOUD, type State } from "./core/state";
 import { Guards } from "./guards";
 import { withoutSkippedUpdate } from "./guards/due-updates";
+import { checkFirstValues, firstValues, recordedValues } from "./guards/first-values";
+import { knownHosts } from "./guards/host-life";
 import { interrupted } from "./guards/messages";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
@@ -64,7 +67,13 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     // Until version 0.4, these components were directly below the stack.
     const inCloud = { parent: this, aliases: [{ parent: pulumi.rootStackResource }] };
     const secrets = new Secrets(cloud);
-    const context = { cloud, secrets, journal, inCloud, hosts: hosts(cloud, secrets, inCloud) };
+    const context = {
+      cloud,
+      secrets,
+      journal,
+      inCloud,
+      hosts: hosts(cloud, secrets, inCloud, knownHosts(state.resources)),
+    };
     const releases = nextHistory(cloud, deployedHistory(state, journal));
     this.#deployed = new Deployment(context, releases, guards?.batches).all();
     this.#login = adminLogin(context);
@@ -89,6 +98,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     this.registerOutputs({
       ...planned,
       ...{ configuration: cloud, journal: journal.entries, releases },
+      firstValues: recordedValues(state) ?? firstValuesIn(cloud),
       ...(earlierTexts.length > 0 && { earlierTexts }),
     });
 
@@ -157,13 +167,16 @@ function prepare(args?: OpenStackCloudArgs): {
         "expected one OpenStackCloud in a stack, got two, which would share their secrets. Fix: give each cloud its own stack",
       );
     declared.add(run);
-    const configured = loadCloud(args);
-    useTimeFactor(configured);
+    const given = loadSource(args);
     const state = currentState();
+    const source = { ...given, firstValues: firstValues(state, given.raw) };
+    const configured = cloudOf(source);
+    useTimeFactor(configured);
+    checkFirstValues(configured, state, given.raw);
     const cloud = withoutSkippedUpdate(configured, state);
     const journal = new Journal(state);
     if (!hasEngine()) return { cloud, state, journal };
-    const guards = new Guards(cloud, loadSource(args), loadStackSecrets(), state, journal);
+    const guards = new Guards(cloud, source, loadStackSecrets(), state, journal);
     guards.checkChange();
     return { cloud, state, journal, guards };
   } catch (error) {

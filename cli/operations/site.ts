@@ -5,7 +5,8 @@ import type { Cloud } from "../../components/config";
 import { NAMESPACE, PACKAGE } from "../../components/core/paths";
 import { NEWEST_RELEASE } from "../../components/config/release";
 import { roles } from "../../components/config/schema";
-import { renewedUntil } from "./renewal";
+import { renewedUntil } from "../../components/config/security";
+import { isSlowMachine } from "../../components/config/slow-machine";
 
 /** The files of a site's new project. */
 
@@ -47,7 +48,7 @@ function stackFile({ backend, keystoneOnly, oneHost }: Site, found?: string): st
   const current = `${whole.replace(/^.*:(release|security):.*\n/gm, "")}\
   ${NAMESPACE}:release: "${NEWEST_RELEASE}"
   ${NAMESPACE}:security: {tls: required, certificatesUntil: ${renewedUntil()}}
-`;
+${backend === "lab" ? `  ${NAMESPACE}:lab: {slowMachine: ${isSlowMachine()}}\n` : ""}`;
   const text = oneHost ? firstHostAlone(current) : current;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #

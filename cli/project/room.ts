@@ -11,6 +11,11 @@ import { NAMESPACE, foldersUp } from "../../components/core/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
 import { isSecretOption } from "../../components/config/schema";
+import type { FirstValues } from "../../components/config/first-values";
+import { readStackFile } from "../../components/config/stack-file";
+import { FIRST_VALUES } from "../../components/guards/first-values";
+import { valuesOfFile } from "./first-values";
+import { namesOf } from "./stack-file";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
@@ -53,6 +58,7 @@ export class Room {
       await room.pulumi(["stack", "init", stack, "--no-select"]);
       room.salt =
         /^encryptionsalt: (.*)$/m.exec(fs.readFileSync(room.stackFile, "utf8"))?.[1] ?? "";
+      room.firstValues = valuesOfFile(readStackFile(root, namesOf(stack), true)?.options ?? {});
       await room.configure(withoutSecrets(fs.readFileSync(file, "utf8")));
       return room;
     } catch (error) {
@@ -62,6 +68,7 @@ export class Room {
   }
 
   private salt = "";
+  private firstValues: FirstValues = {};
 
   private get stackFile(): string {
     return path.join(this.work, `Pulumi.${this.stack}.yaml`);
@@ -107,6 +114,7 @@ export class Room {
       // The lab is not looked at; if it were, it would not be a person's own.
       labState: path.join(this.folder, "lab"),
       passphrase: "of a preview alone",
+      firstValues: this.firstValues,
     });
     const outcome = await runPulumi(args, {
       folder: this.work,
@@ -185,10 +193,17 @@ export function linkProject(checkout: string, folder: string): void {
 
 /** The environment of a person, with a state backend, a passphrase and a lab's folder that are not theirs. */
 export function ownEnvironment(
-  own: Readonly<{ backend: string; labState: string; passphrase: string }>,
+  own: Readonly<{
+    backend: string;
+    labState: string;
+    passphrase: string;
+    firstValues?: FirstValues;
+  }>,
 ): NodeJS.ProcessEnv {
   return {
     ...process.env,
+    // Its empty state doesn't mean a new cloud.
+    [FIRST_VALUES]: JSON.stringify(own.firstValues ?? {}),
     OPENSTACK_HA_STATE: own.labState,
     PULUMI_ACCESS_TOKEN: undefined,
     PULUMI_BACKEND_URL: `file://${own.backend}`,

@@ -83,9 +83,13 @@ function changed(given: Options, option: Path, value: unknown): Options {
 }
 
 /** Sets an option, or says how if the program has it as an argument. */
-export function writeOption(stack: string, option: readonly string[], value: string): void {
+export function writeOption(
+  stack: string,
+  option: readonly string[],
+  value: string | boolean,
+): void {
   if (programArguments.has(stack)) {
-    console.log(`Set ${option.join(".")} to "${value}" in your program.`);
+    console.log(`Set ${option.join(".")} to ${JSON.stringify(value)} in your program.`);
   } else {
     const { after, file } = planEdit(stack, option, value);
     writeProjectFile(file, after);

@@ -11,6 +11,7 @@ import { LIMITS } from "../../components/config/limits";
 import { checkEncryption, withoutSecretOptions } from "../../components/config/secret-options";
 import { emptyFile, type StackFile } from "../../components/config/stack-file";
 import { withoutLiterals } from "../../components/config/tree";
+import { stackFirstValues } from "./first-values";
 import { namesOf, openStackFile, programArguments, rawOptions } from "./stack-file";
 import { ROOT } from "../../components/core/paths";
 import { useTimeFactor } from "../../components/core/time";
@@ -47,6 +48,7 @@ export function stackSource(stack: string): Source {
   const { mistakes, warnings = [], ...source } = withFiles(plain, ROOT);
   return {
     ...source,
+    firstValues: stackFirstValues(stack, source.raw),
     mistakes: [...mistakes, ...tooLarge(file)],
     warnings: [...warnings, ...unseen(file)],
   };

@@ -9,7 +9,7 @@ export type * from "./cloud";
 export { ConfigError, exposed } from "./errors";
 export { parseSource, resolveSource } from "./parse";
 export { hostsWith, otherControllers, presentHosts, shortName } from "./hosts";
-export { loadCloud, loadSecretInputs, loadSource, loadStackSecrets } from "./load";
+export { cloudOf, loadCloud, loadSecretInputs, loadSource, loadStackSecrets } from "./load";
 export { ownOptions } from "./namespace";
 export { isSecretOption, networkNames, secretOptions } from "./schema";
 export { clearParts, refuseMissingPasswords } from "./secret-options";

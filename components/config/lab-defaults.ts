@@ -66,10 +66,21 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "neutron.ovnElectionMs": 1000,
 };
 
+/** What `lab.slowMachine` sets differently from that. The checks of a lab at rest would leave little time for anything else. */
+export const SLOW_LAB_DEFAULTS: Readonly<Record<string, number>> = {
+  timeFactor: 3,
+  "corosync.token": 3000,
+  "haproxy.interMs": 2000,
+  "pacemaker.monitorSeconds": 30,
+};
+
 /** The options of a stack, with the lab's defaults filled in if it is one. */
 export function withLabDefaults(options: unknown): unknown {
   if (!isMap(options) || (options.backend ?? "lab") !== "lab") return options;
-  const defaults = { ...LAB_DEFAULTS };
+  const defaults = {
+    ...LAB_DEFAULTS,
+    ...(valueAt(options, ["lab", "slowMachine"]) === true && SLOW_LAB_DEFAULTS),
+  };
   // Older stack files spell out this former default, for which the lab's grace is too short.
   const heartbeat = valueAt(options, ["ceph", "heartbeatSeconds"]);
   if (heartbeat === 2) defaults["ceph.heartbeatGraceSeconds"] = 3 * heartbeat;

@@ -31,8 +31,13 @@ const warned = new Set<string>();
  * @throws ConfigError listing every mistake; that of a missing password only where this is no preview.
  */
 export function loadCloud(args?: CloudOptions): Cloud {
+  return cloudOf(loadSource(args));
+}
+
+/** The same for what `loadSource` has read. */
+export function cloudOf(source: Source): Cloud {
   const names = currentNames();
-  const { cloud, warnings } = resolveSource(loadSource(args), names);
+  const { cloud, warnings } = resolveSource(source, names);
   if (!sdk().runtime.isDryRun()) refuseMissingPasswords(names, cloud, loadStackSecrets().secrets);
   for (const warning of warnings.filter((each) => !warned.has(each))) {
     warned.add(warning);

@@ -20,7 +20,7 @@ import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
 import type { Source } from "./source";
 import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
-import { isMap, valueAt } from "./tree";
+import { isMap, valueAt, withDefaults } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
 import { withFewerCopies } from "./availability";
@@ -52,7 +52,15 @@ export interface Resolved {
  * @throws ConfigError listing every mistake.
  */
 export function resolveSource(
-  { raw: given, file, texts = {}, mistakes: earlier, warnings = [], unreadable }: Source,
+  {
+    raw: given,
+    file,
+    firstValues = {},
+    texts = {},
+    mistakes: earlier,
+    warnings = [],
+    unreadable,
+  }: Source,
   names: Names,
 ): Resolved {
   if (unreadable) {
@@ -67,7 +75,7 @@ export function resolveSource(
       file,
     );
   }
-  const { current, former, issues } = splitFormer(given);
+  const { current, former, issues } = splitFormer(withDefaults(given, firstValues));
   const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
   const result = configSchema.safeParse(raw, { reportInput: true });
   issues.unshift(...(result.error?.issues ?? []));

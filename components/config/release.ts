@@ -9,7 +9,7 @@ export const RELEASES = ["2025.1", "2026.1"] as const;
 /** Debian's packages have it. Each other one has a lock file in scripts/release. */
 export const DEBIANS_RELEASE = RELEASES[0];
 
-/** What `init` writes. */
+/** What a new cloud gets. */
 export const NEWEST_RELEASE = RELEASES.at(-1)!;
 
 const NAMES = new Map([

@@ -20,7 +20,7 @@ import {
   plainName,
 } from "./primitives";
 import { withPrefix } from "./network";
-import { DEBIANS_RELEASE, releaseName, RELEASES } from "./release";
+import { DEBIANS_RELEASE, NEWEST_RELEASE, releaseName, RELEASES } from "./release";
 import { acme, security } from "./security";
 import { valueAt } from "./tree";
 
@@ -479,6 +479,9 @@ const lab = z
     postSeconds: integer(0, 600, 20).describe(
       "Seconds that a host waits after its BMC switches it on, like a real server's firmware. Default 20.",
     ),
+    slowMachine: flag(false).describe(
+      "Whether the lab checks less often and waits longer, which leaves more of slow processors. If it is left out, a new lab measures its machine and keeps the result. Default false in older labs.",
+    ),
     uplink: flag(false).describe(
       "Whether servers (VMs) reach other networks through this machine, by NAT. They also need `neutron.nameservers`. Default false.",
     ),
@@ -549,7 +552,7 @@ export const minimumSeedLength = 32;
 export const configSchema = z.strictObject({
   release: releaseName
     .describe(
-      `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. Default ${DEBIANS_RELEASE}.`,
+      `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. If it is left out, a new cloud gets ${NEWEST_RELEASE} and keeps it. Default ${DEBIANS_RELEASE} in older clouds.`,
     )
     .default(DEBIANS_RELEASE),
   finalRelease: releaseName

@@ -12,17 +12,22 @@ export const month = text(
   "write one such as 2028-12, or run ./cloud certificate renew",
 );
 
+/** The month in which the hosts' certificates end if they are issued now. */
+export function renewedUntil(now = new Date()): string {
+  return new Date(Date.UTC(now.getUTCFullYear() + 2, now.getUTCMonth())).toISOString().slice(0, 7);
+}
+
 export const security = z
   .strictObject({
     tls: z
       .enum(TLS_STAGES)
       .describe(
-        "TLS between the hosts, and with it least privilege and limits for tenants. A new cloud gets `required`. A running one takes one step for each `up`. Default off.",
+        "TLS between the hosts, and with it least privilege and limits for tenants. A running cloud takes one step for each `up`. If it is left out, a new cloud gets `required` and keeps it. Default off in older clouds.",
       )
       .default("off"),
     certificatesUntil: month
       .describe(
-        "The last month of the hosts' certificates. `./cloud certificate renew` raises it. Default 2029-12.",
+        "The last month of the hosts' certificates. `./cloud certificate renew` raises it. If it is left out, a new cloud gets two years. Default 2029-12 in older clouds.",
       )
       .default("2029-12"),
     authority: pemFile(

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Mistake } from "./errors";
+import type { FirstValues } from "./first-values";
 import { respell } from "./spelling";
 import { isMap, type Options } from "./tree";
 import { parseYaml, readText, Unreadable } from "./yaml";
@@ -14,6 +15,8 @@ export interface Source {
   readonly file?: string;
   /** Texts of other files that options name, by path; those that can be read. */
   readonly texts?: Readonly<Record<string, string>>;
+  /** For options that `raw` leaves out. Default: the schema's. */
+  readonly firstValues?: FirstValues;
   readonly mistakes: readonly Mistake[];
   readonly warnings?: readonly Mistake[];
   /** The file with the hosts can't be read, so there is no use in checking the rest. */

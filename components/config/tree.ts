@@ -72,13 +72,14 @@ export function withoutLiterals(tree: unknown): unknown {
   );
 }
 
-/** @param defaults By `BLOCK.OPTION`. A block with a mistake stays as it is. */
+/** @param defaults By `OPTION` or `BLOCK.OPTION`. A block with a mistake stays as it is. */
 export function withDefaults(options: Options, defaults: Options): Options {
   const filled = { ...options };
   for (const [option, value] of Object.entries(defaults)) {
-    const [block, name] = option.split(".") as [string, string];
+    const [block, name] = option.split(".") as [string, string?];
     const given = filled[block] ?? {};
-    if (isMap(given) && given[name] === undefined) filled[block] = { ...given, [name]: value };
+    if (name === undefined) filled[block] ??= value;
+    else if (isMap(given) && given[name] === undefined) filled[block] = { ...given, [name]: value };
   }
   return filled;
 }

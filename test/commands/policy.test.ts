@@ -6,7 +6,7 @@ import { Project, REPOSITORY, type Outcome } from "../engine/support/engine";
 // The policy pack in Pulumi itself: a stack that keeps its rules, and one that breaks an advisory and a mandatory one.
 
 const STACK = "dev";
-const options = readStackFile("Pulumi.dev.yaml");
+const options = readStackFile("Pulumi.five.yaml");
 
 let project: Project;
 

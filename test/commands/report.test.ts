@@ -16,7 +16,7 @@ import { needPulumi, REPOSITORY } from "../engine/support/engine";
 
 const STACK = "dev";
 const CONTROLLERS = ["ctl1", "ctl2", "ctl3"];
-const committed = readStackFile("Pulumi.dev.yaml");
+const committed = readStackFile("Pulumi.five.yaml");
 
 let room: Room;
 let before: Planned;

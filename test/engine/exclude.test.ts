@@ -11,7 +11,7 @@ test("an update may leave out a step whose answers other resources read", async 
   t.teardown(() => {
     project.close();
   });
-  const file = await project.seededFile(STACK, "seeded", readStackFile("Pulumi.dev.yaml"));
+  const file = await project.seededFile(STACK, "seeded", readStackFile("Pulumi.five.yaml"));
   const { status, stdout, stderr } = await project.run(
     ["env", "OPENSTACK_HA_SKIP=health"],
     ...["up", "--yes", "--skip-preview", "--stack", STACK, "--config-file", file],

@@ -11,7 +11,7 @@ import { Project, REPOSITORY, tellTales, type Outcome } from "./support/engine";
 // empty state. No host is there, and none is asked for.
 
 const STACK = "dev";
-const options = readStackFile("Pulumi.dev.yaml");
+const options = readStackFile("Pulumi.five.yaml");
 const secrets = plainSecrets(parsedCloud(options, STACK), SEED);
 
 let project: Project;

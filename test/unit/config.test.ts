@@ -287,7 +287,7 @@ test("a host's word for an interface, account or port goes before the common one
 function withTls(t: ExecutionContext, files: Readonly<Record<string, string>>, tls: Options) {
   const folder = temporaryFolder(t);
   for (const [name, text] of Object.entries(files)) writeFileSync(path.join(folder, name), text);
-  return { stack: { ...readStackFile("Pulumi.dev.yaml"), tls }, folder };
+  return { stack: { ...readStackFile("Pulumi.five.yaml"), tls }, folder };
 }
 
 const FIVE = readFileSync(path.join(ROOT, "test/fixtures/tls/five.pem"), "utf8");

@@ -27,7 +27,7 @@ import { optionsReference, policiesTable, reference } from "./support/reference"
 
 const ROOT = path.join(__dirname, "../..");
 const read = (file: string): string => fs.readFileSync(path.join(ROOT, file), "utf8");
-const cloud = parsedCloud(readStackFile("Pulumi.dev.yaml"), "dev");
+const cloud = parsedCloud(readStackFile("Pulumi.five.yaml"), "dev");
 
 const documents = [
   "README.md",
@@ -62,7 +62,7 @@ test("the tables of docs/architecture.md are those of the catalogue", (t) => {
 
 test.serial("docs/order.md has the order of the plan, and what each file restarts", async (t) => {
   const file = "docs/order.md";
-  const order = orderTable(await planOf(readStackFile("Pulumi.dev.yaml")));
+  const order = orderTable(await planOf(readStackFile("Pulumi.five.yaml")));
   isCurrent(t, file, withSections(read(file), { order, restarts: restartsTable(SERVICES) }));
 });
 

@@ -59,7 +59,7 @@ async function confOf(
 }
 
 test("tempest.conf ends with what the cloud has of its own", async (t) => {
-  const text = await confOf(t, cloudOf("Pulumi.dev.yaml"), answers);
+  const text = await confOf(t, cloudOf("Pulumi.five.yaml"), answers);
   t.is(
     text.slice(text.indexOf("\n[auth]\nadmin_password")).replace(/127\.0\.0\.1:\d+/, "cloud"),
     `
@@ -112,7 +112,7 @@ dashboard_url = http://10.77.3.10/horizon/
 
 test("what is missing in the cloud is named", async (t) => {
   const given = { ...answers, "/compute/flavors": { flavors: [] } };
-  await t.throwsAsync(confOf(t, cloudOf("Pulumi.dev.yaml"), given), {
+  await t.throwsAsync(confOf(t, cloudOf("Pulumi.five.yaml"), given), {
     message:
       "expected m1.nano among the cloud's flavors, got none. Fix: add it to openstack-ha:content, then run ./cloud up",
   });
@@ -185,7 +185,7 @@ const withTempest = installed.status === 0 ? test : test.skip;
 
 withTempest("tempest knows every option of tempest.conf, and reads what was meant", async (t) => {
   const folder = temporaryFolder(t);
-  const text = await confOf(t, cloudOf("Pulumi.dev.yaml"), answers);
+  const text = await confOf(t, cloudOf("Pulumi.five.yaml"), answers);
   fs.writeFileSync(path.join(folder, "tempest.conf"), text);
   const program = `
 import configparser, json

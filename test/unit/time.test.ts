@@ -53,7 +53,7 @@ test.serial("timeFactor stretches the time that an API has for a request", async
 });
 
 test.serial("timeFactor stretches the waits for an image and for a server's port", async (t) => {
-  const plan = await planOf({ ...readStackFile("Pulumi.dev.yaml"), timeFactor: 20 });
+  const plan = await planOf({ ...readStackFile("Pulumi.five.yaml"), timeFactor: 20 });
   const { content } = filesOn(plan, "ctl1").get("/etc/haproxy/haproxy.cfg")!;
   t.is(/^listen glance$.*?timeout server (\S+)/ms.exec(content)![1], "20h");
   t.regex(

@@ -4,13 +4,16 @@ import { iniFiles } from "../../../components/core/contents";
 import type { Context } from "../../../components/core/deploy";
 import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/hosts/host";
+import { stackFirstValues } from "../../project/first-values";
 import { namesOf } from "../../project/stack-file";
 import { byNetwork } from "../../../components/config/layout";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
 export function checked(stack: string, source: () => Source): Resolved | ConfigError {
   try {
-    const resolved = resolveSource(source(), namesOf(stack));
+    const given = source();
+    const firstValues = stackFirstValues(stack, given.raw);
+    const resolved = resolveSource({ ...given, firstValues }, namesOf(stack));
     if (Object.keys(resolved.cloud.config).length > 0) checkFileNames(resolved.cloud);
     return resolved;
   } catch (error) {

@@ -9,11 +9,11 @@ export interface SnapshotCloud {
   readonly options: Options;
 }
 
-/** The development stack as it is committed: three controllers that are network and storage hosts too, and two compute hosts. */
+/** The lab of five hosts as it is committed: three controllers that are network and storage hosts too, and two compute hosts. */
 export const development: SnapshotCloud = {
   name: "development",
   stack: "dev",
-  options: readStackFile("Pulumi.dev.yaml"),
+  options: readStackFile("Pulumi.five.yaml"),
 };
 
 /** Controllers and nothing else: an identity service. As it is committed. */
@@ -77,7 +77,7 @@ export const five: SnapshotCloud = {
         replacedDisks: 1,
       },
     ],
-    lab: { machineId: 2, bmcOffset: 200, postSeconds: 7, uplink: true },
+    lab: { slowMachine: true, machineId: 2, bmcOffset: 200, postSeconds: 7, uplink: true },
     corosync: { token: 4000 },
     pacemaker: {
       stonithAction: "off",

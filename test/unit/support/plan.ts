@@ -8,6 +8,7 @@ import { MockMonitor, type MockResourceArgs } from "@pulumi/pulumi/runtime/mocks
 import * as runtimeSettings from "@pulumi/pulumi/runtime/settings";
 import { RUNNER, type StepDocument, withoutSudo } from "../../../components/core/document";
 import { withoutBundles } from "../../../components/core/state";
+import { FIRST_VALUES } from "../../../components/guards/first-values";
 import { parsedCloud, project, type Options, SEED } from "../../fixtures/config/fixtures";
 
 /**
@@ -58,6 +59,8 @@ export interface PlanOptions {
   readonly seed?: boolean;
   /** Default false. */
   readonly preview?: boolean;
+  /** Whether options that are left out are those of a new cloud. Default: the schema's, as in `parsedCloud`. */
+  readonly isNew?: boolean;
   /** Instead of index.ts. */
   readonly program?: () => void;
 }
@@ -67,6 +70,7 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
   const { stack = "dev", seed = true, preview = false } = settings;
   // A mistake is the test's own, and inside of the program it would be an unhandled rejection.
   parsedCloud(options, stack);
+  process.env[FIRST_VALUES] = settings.isNew ? "" : "{}";
   const resources: Registered[] = [];
   let outputs: Record<string, unknown> = {};
   const config: Record<string, string> = {};

@@ -1,0 +1,54 @@
+import type { Cloud } from "./cloud";
+import { NEWEST_RELEASE } from "./release";
+import { renewedUntil } from "./security";
+import { isSlowMachine } from "./slow-machine";
+import { type Options, valueAt } from "./tree";
+
+/**
+ * Options whose default is chosen when a cloud is created, and then stays with that cloud (docs/decisions/0060). A cloud without
+ * such a record has the schema's defaults.
+ */
+
+/** By the option's path. */
+export type FirstValues = Readonly<Record<string, string | boolean>>;
+
+const SLOW = "lab.slowMachine";
+
+const isLab = ({ backend = "lab" }: Options): boolean => backend === "lab";
+
+/** What is the same on every machine. */
+export function newestValues(): FirstValues {
+  return {
+    release: NEWEST_RELEASE,
+    "security.tls": "required",
+    "security.certificatesUntil": renewedUntil(),
+  };
+}
+
+/** What a new cloud with these options gets. */
+export function newCloudValues(options: Options): FirstValues {
+  return { ...newestValues(), ...(isLab(options) && { [SLOW]: isSlowMachine() }) };
+}
+
+/** What the state records of a new cloud. */
+export function firstValuesIn({ backend, lab, release, security }: Cloud): FirstValues {
+  return {
+    release,
+    "security.tls": security.tls,
+    "security.certificatesUntil": security.certificatesUntil,
+    ...(backend === "lab" && { [SLOW]: lab.slowMachine }),
+  };
+}
+
+/** Those of the values that the options don't set. */
+export function leftOut(values: FirstValues, options: Options): FirstValues {
+  return Object.fromEntries(
+    Object.entries(values).filter(([path]) => valueAt(options, path.split(".")) === undefined),
+  );
+}
+
+/** Whether the options set all of them, so that the state has no say. */
+export function setsAll(options: Options): boolean {
+  const all = { ...newestValues(), ...(isLab(options) && { [SLOW]: false }) };
+  return Object.keys(leftOut(all, options)).length === 0;
+}
