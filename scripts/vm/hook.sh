@@ -22,7 +22,11 @@ case $1 in
     if [ "$USE" = server ]; then
       # Every user can read this image, and the machine's mirror may need a password.
       sed -i 's,://[^/ ]*@,://,' "$root/etc/apt/sources.list"
-      echo 'datasource_list: [ConfigDrive, OpenStack, None]' >"$root/etc/cloud/cloud.cfg.d/90_openstack-ha.cfg"
+      # An emulated server needs most of a minute for a host key of RSA.
+      printf '%s\n' 'datasource_list: [ConfigDrive, OpenStack, None]' 'ssh_genkeytypes: [ed25519, ecdsa]' \
+        >"$root/etc/cloud/cloud.cfg.d/90_openstack-ha.cfg"
+      # Otherwise the first boot builds the linker's cache and other indexes again.
+      touch "$root/etc/.updated" "$root/var/.updated"
     else
       # Updates are the operator's, not a timer's that holds dpkg's lock while a step wants it.
       systemctl --root="$root" --quiet mask apt-daily.timer apt-daily-upgrade.timer
