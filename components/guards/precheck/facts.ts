@@ -1,5 +1,8 @@
 import { parseEnv } from "node:util";
+import type { Unreached } from "../../access/refusal";
 import { shortName } from "../../config/hosts";
+
+export { parseRefusal, type Unreached } from "../../access/refusal";
 
 /** What components/hosts/base/precheck.sh, and the BMCs, say; as data, and without a judgement. Pure. */
 
@@ -113,15 +116,6 @@ export interface HostFacts {
   readonly hardware?: Hardware;
   /** Where SBD is chosen. */
   readonly watchdog?: { readonly driver: string; readonly problem: string };
-}
-
-/** A host that could not be asked. */
-export interface Unreached {
-  readonly problem: "down" | "host-key" | "login" | "sudo" | "bastion" | "other";
-  /** The client's own words. */
-  readonly detail: string;
-  /** Fingerprint of the key that was offered instead of the pinned one. */
-  readonly offered?: string;
 }
 
 export interface BmcFacts {
@@ -312,31 +306,6 @@ function ping(line: string): Ping {
     small: small === "yes",
     ...(mac ? { mac } : {}),
   };
-}
-
-/** What `ssh` says when it does not get in. */
-export function parseRefusal(detail: string, code: number | null): Unreached {
-  const words = detail.trim().split("\n");
-  const last = words.at(-1)?.trim() ?? "";
-  const offered = /(SHA256:[A-Za-z0-9+/]+)/.exec(detail)?.[1];
-  // It warns first, of a name that it cannot resolve.
-  const sudo = words.findLast((line) => /^sudo: |: sudo: (?:command )?not found/.test(line));
-  if (sudo !== undefined) return { problem: "sudo", detail: sudo };
-  if (/Host key verification failed|HOST IDENTIFICATION HAS CHANGED/.test(detail)) {
-    return { problem: "host-key", detail: last, ...(offered ? { offered } : {}) };
-  }
-  if (detail.includes("Permission denied")) return { problem: "login", detail: last };
-  if (/stdio forwarding failed|Connection closed by UNKNOWN port 65535/.test(detail)) {
-    return { problem: "bastion", detail: words[0]?.trim() ?? last };
-  }
-  if (
-    /timed out|Connection refused|No route to host|Could not resolve|Network is unreachable/.test(
-      detail,
-    )
-  ) {
-    return { problem: "down", detail: last };
-  }
-  return { problem: "other", detail: last === "" ? `ssh ended with code ${String(code)}` : last };
 }
 
 /** A system of Redfish, or an error of curl's. */
