@@ -118,6 +118,8 @@ export function runnerScript(): string {
 
 let script: string | undefined;
 
+const DISCONNECT = "/usr/local/lib/openstack-ha/disconnect.py";
+
 function joinedScripts(): string {
   const read = (name: string): string => scriptFile(`lib/${name}`);
   const here = (mode: string, target: string, name: string): string =>
@@ -132,8 +134,10 @@ function joinedScripts(): string {
     here("644", FREEZE, "freeze.py"),
     here("644", `${PYTHON_PATH}/sitecustomize.py`, "sitecustomize.py"),
     here("755", PATCHED, "patched.py"),
+    here("755", DISCONNECT, "disconnect.py"),
     here("755", RUNNER, "step.py"),
     "finish",
+    `${DISCONNECT} $$ || true`,
     "",
   ].join("\n");
 }

@@ -593,8 +593,8 @@ def ends_within(process: subprocess.Popen, seconds: float) -> bool:
 def detach():
     """Continue in a child with its own session; this process only waits for it.
 
-    A cancelled pulumi kills the processes of its connection. It would kill the holder of the lock, and the script would
-    go on beside the step that repeats it.
+    What kills the processes of a connection would kill the holder of the lock, and the script would go on beside the step
+    that repeats it.
     """
     child = os.fork()
     if child:
@@ -606,8 +606,22 @@ def detach():
             )
             code = 1
         sys.stderr.flush()
+        disconnect()
         os._exit(code)
     os.setsid()
+
+
+def disconnect() -> None:
+    """Have the SSH connection ended after this process. The step's result stands, whether that works or not."""
+    with contextlib.suppress(OSError):
+        subprocess.run([os.path.join(LIB, "disconnect.py"), str(os.getpid())], check=False)
+
+
+def is_abandoned(caller: int) -> bool:
+    """Whether the result has no reader. A connection that ends sends no signal: sshd only closes the output."""
+    output = select.poll()
+    output.register(sys.stdout, select.POLLERR | select.POLLHUP)
+    return os.getppid() != caller or bool(output.poll(0))
 
 
 def main(arguments):
@@ -620,6 +634,7 @@ def main(arguments):
         raise StepError("usage: openstack-ha-step [--only=STEPS | --check | --bake | --secrets] < document")
     if mode == "secrets":
         print(write_store(), flush=True)
+        disconnect()
         return 0
     document = json.load(sys.stdin)
     if mode == "check":
@@ -641,7 +656,7 @@ def apply_all(documents: list[dict], only: list[str] | None) -> None:
     with open(os.path.join(RUN, "steps.lock"), "w", encoding="utf-8") as lock:
         for name, step in steps.items():
             wait_for_lock(lock, sum(each.timeout for each in steps.values()), f"{step.title}: an earlier list of steps")
-            if os.getppid() != caller:
+            if is_abandoned(caller):
                 raise StepError(f"{step.title}: not begun, because the update was cancelled")
             lines.append(f"{name}: {step.run()}")
     print("\n".join(lines) or "unchanged", flush=True)

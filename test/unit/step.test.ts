@@ -1027,6 +1027,22 @@ touch ${r.at("host/done")}
   t.regex(r.logs(), /changed: 1 files \(a\)/, "the log has what could not be said");
 });
 
+test("a list whose connection goes ends its running step, and begins no other", async (t) => {
+  const r = await room(t);
+  const script = `touch ${r.at("host/started")}\nwait_for 200 "go" test -e ${r.at("host/go")}\n`;
+  const running = r.start([
+    step({ step: { service: "first", timeout: 200 }, script }),
+    step({ step: { service: "second" }, script: `touch ${r.at("host/second")}\n` }),
+  ]);
+  await until("the step runs", () => fs.existsSync(r.at("host/started")));
+  // sshd closes the output, and sends no signal.
+  running.process.stdout!.destroy();
+  r.write("host/go", "");
+  t.regex((await running.ended).stderr, /^second configure on ctl1: not begun, because the update/);
+  t.regex(r.logs(), /unchanged/);
+  t.false(fs.existsSync(r.at("host/second")));
+});
+
 test("the repeated step waits for its twin and finds the work done", async (t) => {
   const r = await room(t);
   const script = `echo "$$ in" >>${r.at("host/order")}
@@ -1118,6 +1134,7 @@ const LIBRARY_FILES = [
   "freeze.py",
   "sitecustomize.py",
   "patched.py",
+  "disconnect.py",
 ];
 const INSTALLED: Readonly<Record<string, string>> = {
   ...Object.fromEntries(LIBRARY_FILES.map((name) => [name, `host/local/lib/openstack-ha/${name}`])),

@@ -171,6 +171,8 @@ exec sleep infinity`,
     const answer = this.program(
       `answer-${name}`,
       `#!/bin/bash
+# The program looks whether the host is alive. Without a count of runners, it takes no step for lost.
+[[ $SSH_ORIGINAL_COMMAND != *"/proc/1/comm"* ]] || exit 0
 # A shell would drop the comment.
 SSH_ORIGINAL_COMMAND=\${SSH_ORIGINAL_COMMAND%% #*}
 began=$(date +%s%N)
@@ -242,7 +244,7 @@ case $SSH_ORIGINAL_COMMAND in
 "sh -s texts") sed '1s#/run/openstack-ha#${root}/run#g' <<<"$document" | sh -s ;;
 "sh -s")
   [[ $document != ". /run/"* ]] || document=$(<${root}/run/shared/\${document##*/})
-  sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' <<<"$document" | sh -s ;;
+  sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' -e '/^[/].*disconnect.py/d' <<<"$document" | sh -s ;;
 *--secrets) /usr/bin/python3 ${step} --secrets <<<"$document" ;;
 *--check) jq '${own} map(here)' <<<"$document" | /usr/bin/python3 ${step} --check |
   jq -c 'map(select(.service == "keystone" and .stage == "verify").facts = ${JSON.stringify(PROJECTS)})' ;;
