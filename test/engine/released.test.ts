@@ -2,11 +2,13 @@ import test from "ava";
 import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/drift/cloud";
 import { previewPlan } from "../../cli/operations/drift/repair";
 import { PACKAGE } from "../../components/core/paths";
+import { CLOUD } from "../../components/core/state";
 import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
-import { SEED } from "../fixtures/config/fixtures";
-import { losses } from "./released/judge";
-import { readRecording, type Recording, Site, STACK } from "./released/site";
+import { optionsOf, SEED } from "../fixtures/config/fixtures";
+import { losses, preview } from "./released/judge";
+import { differences, LAST_RELEASE } from "./released/last";
+import { readRecording, type Recording, Site, STACK, STACK_FILE } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
 
@@ -16,7 +18,7 @@ const FORMER_IMAGE = /^delete libvirt-base-/;
 /** The public key of an existing server is in the file for SSH, and no longer among the secrets. */
 const PUBLIC_KEY = /^secret base-secrets-\S+ stdin\.ssh-known-/;
 
-/** Each release, with the losses that do its clouds no harm. */
+/** Each earlier release, with the losses that do its clouds no harm. */
 const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
   "58e6c2a": [FORMER_IMAGE, PUBLIC_KEY],
   "406dae8": [
@@ -30,7 +32,7 @@ const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
 for (const [commit, harmless] of Object.entries(RELEASES)) {
   for (const backend of ["lab", "libvirt", "inventory"]) {
     test.serial(`${backend} of ${commit} keeps its hosts, data, secrets and outputs`, async (t) => {
-      const found = await losses(readRecording(`${commit}-${backend}`));
+      const found = losses(await preview(readRecording(`${commit}-${backend}`)));
       t.deepEqual(
         found.filter((line) => !harmless.some((each) => each.test(line))),
         [],
@@ -39,6 +41,34 @@ for (const [commit, harmless] of Object.entries(RELEASES)) {
   }
 }
 
+// last-release.test.ts has the lab that `init` wrote.
+for (const backend of ["lab", "libvirt", "inventory"]) {
+  test.serial(`${backend} of ${LAST_RELEASE} keeps its URNs, and no daemon restarts`, async (t) => {
+    t.deepEqual(differences(await preview(readRecording(`${LAST_RELEASE}-${backend}`))), []);
+  });
+}
+
+test("a recorded stack file leaves the release and TLS to the defaults of its time", (t) => {
+  const { release, security } = optionsOf(readRecording("a54220de-lab").files[STACK_FILE]!);
+  t.deepEqual([release, security], [undefined, undefined]);
+});
+
+test.serial("an aliased URN and a changed step, also in a bundle, are refused", async (t) => {
+  // As if the release had named the cloud in another way, and had given two steps another input.
+  const text = JSON.stringify(readRecording(`${LAST_RELEASE}-lab`))
+    .replaceAll(`${CLOUD}::cloud"`, `${CLOUD}::former"`)
+    .replaceAll("timeout connect 1s", "timeout connect 2s")
+    .replaceAll("[libvirt]", "[former]");
+  const found = differences(await preview(JSON.parse(text) as Recording));
+  for (const line of [
+    `gone urn:pulumi:${STACK}::openstack-ha::${CLOUD}::former`,
+    `new urn:pulumi:${STACK}::openstack-ha::${CLOUD}::cloud`,
+    "update haproxy-configure-ctl1 stdin",
+    "update nova-compute-configure-cmp1 stdin",
+  ])
+    t.true(found.includes(line), `expected ${line}, got ${found.join(", ")}`);
+});
+
 test.serial("drift can preview the cloud's resources while steps await their bundle", async (t) => {
   const [recording, site] = [readRecording("58e6c2a-lab"), new Site(PACKAGE)];
   t.teardown(() => {
@@ -46,14 +76,14 @@ test.serial("drift can preview the cloud's resources while steps await their bun
   });
   await site.restore(recording);
   const resources = resourcesOf(recording.state.deployment.resources);
-  const preview = async (flags: readonly string[]) =>
+  const plan = async (flags: readonly string[]) =>
     parsePlan(await site.pulumi("preview", "--json", ...flags));
-  const { steps } = await previewOf(resources, preview);
+  const { steps } = await previewOf(resources, plan);
   t.true(steps.some(({ op, urn }) => `${op} ${nameOf(urn)}` === "delete nova-compute-start-cmp1"));
   t.deepEqual(findingsInCloud({ steps }, resources), []);
   const repairs = resources.map(({ urn }) => ({ name: nameOf(urn), urn, why: "it is gone" }));
   await t.throwsAsync(
-    previewPlan(STACK, resources, { left: [], resources: repairs, steps: [] }, preview),
+    previewPlan(STACK, resources, { left: [], resources: repairs, steps: [] }, plan),
     {
       message: /^the repair would also delete \S+-cmp1\. Fix: run `\.\/cloud up` first$/,
     },
@@ -71,7 +101,7 @@ test.serial(
       .replaceAll('"cidr":"10.85.3.0/24"', '"cidr":"10.85.2.0/23"')
       .replaceAll(novaPassword, "another")
       .replaceAll('"adminPassword":', '"rootPassword":');
-    const found = await losses(JSON.parse(text) as Recording);
+    const found = losses(await preview(JSON.parse(text) as Recording));
     for (const line of [
       "replace libvirt-domain-cmp1",
       "delete libvirt-osd-ctl2",

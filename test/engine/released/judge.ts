@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isBundle } from "../../../components/core/bundle";
 import { PACKAGE } from "../../../components/core/paths";
 import { unbundled } from "../../../plan/bundles";
 import { type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
@@ -7,20 +8,25 @@ import { type Recording, Site } from "./site";
 
 /** What `preview --save-plan` has for a resource. Unlike `--json`, it can show secrets. */
 interface Saved {
-  readonly goal: { readonly inputDiff: { readonly updates?: Inputs; readonly deletes?: string[] } };
+  /** One that is deleted has none. */
+  readonly goal?: {
+    readonly inputDiff: { readonly updates?: Inputs; readonly deletes?: string[] };
+  };
   readonly state: Inputs;
+}
+
+/** What the engine plans for the current code and a recording. */
+export interface Previewed {
+  readonly recording: Recording;
+  readonly steps: readonly PlanStep[];
+  readonly saved: Readonly<Record<string, Saved>>;
 }
 
 /** Any other operation counts as a loss, also one that Pulumi adds later. */
 const KEEPING = new Set([...QUIET, "create", "update"]);
 
-/**
- * Previews the current code against a recording.
- * @returns A line for each resource that the engine would delete or replace, and for each secret and output that would change or vanish.
- * @throws Error if the preview fails.
- */
-export async function losses(recording: Recording): Promise<string[]> {
-  const { steps, saved } = await preview(recording);
+/** A line for each resource that the engine would delete or replace, and for each secret and output that would change or vanish. */
+export function losses({ recording, saved, steps }: Previewed): string[] {
   const { resources } = recording.state.deployment;
   // An alias changes a resource's URN, and keeps its id. A component has no id.
   const recorded = new Map(resources.map((each) => [each.id, each]));
@@ -33,9 +39,9 @@ export async function losses(recording: Recording): Promise<string[]> {
     if (op === "delete" && !gone.has(urn) && !oldState?.inputs?.delete) return [];
     if (!KEEPING.has(op)) return `${op} ${nameOf(urn)}`;
     const id = oldState?.id;
-    if (id === undefined) return [];
+    if (id === undefined || op === "same") return [];
     const { inputs = {} } = recorded.get(id)!;
-    const { updates = {}, deletes = [] } = saved[urn]!.goal.inputDiff;
+    const { updates = {}, deletes = [] } = saved[urn]!.goal!.inputDiff;
     return [...Object.keys(updates), ...deletes]
       .filter((key) => JSON.stringify(inputs[key]).includes('"plaintext":'))
       .flatMap((key) => changed(key, inputs[key], updates[key]))
@@ -44,19 +50,44 @@ export async function losses(recording: Recording): Promise<string[]> {
   return [...lines, ...changed("output", stack.outputs, saved[stack.urn]!.state)].sort();
 }
 
-async function preview(
-  recording: Recording,
-): Promise<{ steps: readonly PlanStep[]; saved: Readonly<Record<string, Saved>> }> {
+/** `gone URN` and `new URN` for each that only the state or only the program has. A resource with an alias has both lines. */
+export function otherUrns({ recording, saved }: Previewed): string[] {
+  const recorded = new Set(recording.state.deployment.resources.map(({ urn }) => urn));
+  // Unlike the steps, the saved plan also has the default providers.
+  const planned = new Set(Object.keys(saved).filter((urn) => saved[urn]!.goal));
+  return [
+    ...[...recorded].filter((urn) => !planned.has(urn)).map((urn) => `gone ${urn}`),
+    ...[...planned].filter((urn) => !recorded.has(urn)).map((urn) => `new ${urn}`),
+  ].sort();
+}
+
+/** `OPERATION NAME INPUT,…` for each resource that is not `same`, and for each such step in a bundle. */
+export function changes({ steps }: Previewed): string[] {
+  // The lines of a bundle's steps don't show its other inputs, such as the connection.
+  const bundles = steps.filter(
+    ({ diffReasons, newState }) =>
+      isBundle(newState) && diffReasons?.some((input) => !["stdin", "update"].includes(input)),
+  );
+  return [...unbundled({ steps }).steps, ...bundles]
+    .filter(({ op }) => op !== "same")
+    .map(({ diffReasons, op, urn }) =>
+      `${op} ${nameOf(urn)} ${[...(diffReasons ?? [])].sort().join()}`.trim(),
+    )
+    .sort();
+}
+
+/** @throws Error if the preview fails. */
+export async function preview(recording: Recording): Promise<Previewed> {
   const site = new Site(PACKAGE);
   try {
     await site.restore(recording);
     const file = path.join(site.folder, "plan.json");
-    const flags = ["--json", "--save-plan", file, "--show-secrets"];
+    const flags = ["--json", "--show-sames", "--save-plan", file, "--show-secrets"];
     const { steps } = parsePlan(await site.pulumi("preview", ...flags));
     const plan = JSON.parse(fs.readFileSync(file, "utf8")) as {
       resourcePlans: Record<string, Saved>;
     };
-    return { steps, saved: plan.resourcePlans };
+    return { recording, steps, saved: plan.resourcePlans };
   } finally {
     site.close();
   }

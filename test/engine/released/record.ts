@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -9,12 +10,12 @@ import { PARALLEL } from "../../../components/core/pulumi";
 import { skipping } from "../../../components/guards/skip";
 import { tlsKey } from "../../../components/secrets";
 import { dependencies, peerDependencies } from "../../../package.json";
-import { type Options, optionsOf, SEED, stackFileText } from "../../fixtures/config/fixtures";
+import { type Options, optionsOf, SEED, set, stackFileText } from "../../fixtures/config/fixtures";
 import { checkOut } from "../../support/release";
 import { type Recording, RECORDINGS, Site, STACK, STACK_FILE } from "./site";
 
 /**
- * Records the states of a release for released.test.ts:
+ * Records the states of a release: of each backend, and of the lab that its `init` writes.
  *
  *     ./cloud run npx tsx test/engine/released/record.ts COMMIT
  *
@@ -62,6 +63,36 @@ function certificate(): string {
   return openssl(["req", "-x509", "-days", "36500", ...subject], key);
 }
 
+function filesOf(options: Options): Recording["files"] {
+  return {
+    ...(options.tls !== undefined && { [CERTIFICATE]: certificate() }),
+    [STACK_FILE]: stackFileText(options),
+  };
+}
+
+/** The project that the release's `init` writes, without its seed. Its certificates last, so that the recording does not expire. */
+function initialized(checkout: string): Recording["files"] {
+  const site = new Site(checkout);
+  try {
+    site.install();
+    const cli = path.join(checkout, "cli/openstack-ha.js");
+    execFileSync(process.execPath, [cli, "init", "--name", "my-cloud", "--stack", STACK], {
+      cwd: site.work,
+      env: site.environment,
+    });
+    const read = (name: string): string => fs.readFileSync(path.join(site.work, name), "utf8");
+    const options = optionsOf(read(STACK_FILE));
+    set(options, "security.certificatesUntil", "2098-06");
+    return {
+      "Pulumi.yaml": read("Pulumi.yaml"),
+      "index.ts": read("index.ts"),
+      ...filesOf(options),
+    };
+  } finally {
+    site.close();
+  }
+}
+
 function replacePlugins(site: Site): void {
   const home = process.env.PULUMI_HOME ?? path.join(os.homedir(), ".pulumi");
   for (const name of ["command", "openstack"] as const) {
@@ -73,14 +104,13 @@ function replacePlugins(site: Site): void {
   site.environment.PULUMI_HOME = path.join(site.folder, "home");
 }
 
-async function record(checkout: string, options: Options): Promise<Recording> {
+async function record(checkout: string, files: Recording["files"]): Promise<Recording> {
   const site = new Site(checkout);
   try {
     replacePlugins(site);
-    const named = options.tls === undefined ? {} : { [CERTIFICATE]: certificate() };
-    await site.createStack({ ...named, [STACK_FILE]: stackFileText(options) });
+    await site.createStack(files);
     await site.pulumi("config", "set", "--secret", "seed", SEED);
-    if (options.backend === "inventory")
+    if (optionsOf(files[STACK_FILE]!).backend === "inventory")
       await site.pulumi(
         "config",
         "set",
@@ -102,7 +132,7 @@ async function record(checkout: string, options: Options): Promise<Recording> {
     );
     const exported = await site.pulumi("stack", "export", "--show-secrets");
     return {
-      files: { ...named, [STACK_FILE]: fs.readFileSync(path.join(site.work, STACK_FILE), "utf8") },
+      files: { ...files, [STACK_FILE]: fs.readFileSync(path.join(site.work, STACK_FILE), "utf8") },
       state: JSON.parse(exported, (key, value: unknown) =>
         ["sourcePosition", "stackTrace"].includes(key) ? undefined : value,
       ) as Recording["state"],
@@ -131,10 +161,14 @@ async function main(commit: string | undefined): Promise<void> {
   const checkout = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-released-"));
   try {
     checkOut(commit, checkout);
-    for (const [backend, options] of Object.entries(clouds(checkout))) {
-      const recording = await record(checkout, options);
+    const projects = [
+      ["init", initialized(checkout)] as const,
+      ...Object.entries(clouds(checkout)).map(([name, each]) => [name, filesOf(each)] as const),
+    ];
+    for (const [name, files] of projects) {
+      const recording = await record(checkout, files);
       await verify(checkout, recording);
-      const file = path.join(RECORDINGS, `${commit}-${backend}.json.br`);
+      const file = path.join(RECORDINGS, `${commit}-${name}.json.br`);
       const params = { [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS };
       fs.writeFileSync(file, brotliCompressSync(JSON.stringify(recording), { params }));
       console.log(`${file}: ${recording.state.deployment.resources.length} resources`);

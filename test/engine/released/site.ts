@@ -3,6 +3,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { linkProject, ownEnvironment } from "../../../cli/project/room";
+import { NAMESPACE } from "../../../components/core/paths";
 import type { Outcome } from "../../../components/core/process";
 import { runPulumi } from "../../../components/core/pulumi";
 import { failure, type ResourceState } from "../../../plan/plan";
@@ -11,12 +12,12 @@ import { pulumi as libvirtSdk } from "../../../sdks/libvirt/package.json";
 export const STACK = "released";
 export const STACK_FILE = `Pulumi.${STACK}.yaml`;
 
-/** Holds `COMMIT-BACKEND.json.br`, which record.ts writes. */
+/** Holds `COMMIT-BACKEND.json.br` and `COMMIT-init.json.br`, which record.ts writes. */
 export const RECORDINGS = path.join(__dirname, "states");
 
 /** What an operator has after an `up` of a release. */
 export interface Recording {
-  /** The stack file and the files that it names. */
+  /** The stack file and the files that it names. A site that installed the package also has its project's files. */
   readonly files: Readonly<Record<string, string>>;
   /** With its secrets in clear, because ciphertext does not compress. They come from the tests' seed. */
   readonly state: { readonly deployment: { readonly resources: readonly ResourceState[] } };
@@ -43,9 +44,18 @@ export class Site {
     PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
   };
 
-  constructor(checkout: string) {
-    linkProject(checkout, this.work);
+  constructor(private readonly checkout: string) {
     this.replacePlugin("libvirt", libvirtSdk.version);
+  }
+
+  /** An empty project with the checkout as its installed package. */
+  install(): void {
+    const modules = path.join(this.work, "node_modules");
+    fs.mkdirSync(modules, { recursive: true });
+    fs.symlinkSync(this.checkout, path.join(modules, NAMESPACE));
+    fs.symlinkSync(path.join(this.checkout, "node_modules/@pulumi"), path.join(modules, "@pulumi"));
+    const manifest = { dependencies: { [NAMESPACE]: "*" } };
+    fs.writeFileSync(path.join(this.work, "package.json"), JSON.stringify(manifest));
   }
 
   /** Makes the engine start provider.ts instead of a plugin. */
@@ -67,6 +77,8 @@ export class Site {
   }
 
   async createStack(files: Recording["files"]): Promise<void> {
+    if ("Pulumi.yaml" in files) this.install();
+    else linkProject(this.checkout, this.work);
     for (const [name, text] of Object.entries(files))
       fs.writeFileSync(path.join(this.work, name), text);
     await this.pulumi("stack", "init", "--no-select");
