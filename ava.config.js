@@ -1,3 +1,6 @@
+// A plan makes many objects that live for a moment. With more room for them, a worker takes a fifth less time.
+require("node:v8").setFlagsFromString("--min-semi-space-size=32");
+
 // These take longest, on one core. Started last, they would leave the other cores idle.
 const isLong = (file) => /\/(unit\/program|engine\/released)\.test\.ts$/.test(file);
 
@@ -5,7 +8,7 @@ const isLong = (file) => /\/(unit\/program|engine\/released)\.test\.ts$/.test(fi
 module.exports = {
   files: ["test/**/*.test.ts", "toolchain/test/**/*.test.ts"],
   extensions: { ts: "commonjs" },
-  nodeArguments: ["--require=tsx/cjs"],
+  nodeArguments: ["register", "time"].map((name) => `--require=${__dirname}/test/ava/${name}.js`),
   // AVA's 10 s idle limit reads as a failure on a loaded machine.
   timeout: "5m",
   sortTestFiles: (a, b) => isLong(b) - isLong(a),

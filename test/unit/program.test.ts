@@ -4,13 +4,14 @@ import fc from "fast-check";
 import { requiresTls } from "../../components/security/stages";
 import { hostsRunning, SERVICES, servicesIn } from "../../components/services";
 import { optionalServices, rotatableNames } from "../../components/config/secret-names";
+import { remember } from "../../components/config/once";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { isDroppedConnection } from "../../components/core/step";
-import type { Cloud } from "../../components/config";
 import { plainSecrets } from "../../components/secrets";
 import { explain } from "../../plan/explain";
 import { parsedCloud, set, type Options, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five, type SnapshotCloud } from "./support/clouds";
+import { cloudOf } from "./support/examples";
 import {
   inspect,
   planOf,
@@ -44,10 +45,6 @@ const planned = (): readonly (readonly [Planned, SnapshotCloud])[] => [
 const plans = (): readonly Planned[] => planned().map(([plan]) => plan);
 const REMOTE = "command:remote:Command";
 const LOCAL = "command:local:Command";
-
-function cloudOf({ options, stack }: SnapshotCloud): Cloud {
-  return parsedCloud(options, stack);
-}
 
 /** Of the development stack, by kind: hosts of one kind are alike in all but their names. */
 const KINDS = [
@@ -559,6 +556,9 @@ function stemsOfDev(): ReadonlySet<string> {
 }
 let stems: ReadonlySet<string> | undefined;
 
+/** Many changes begin with the same cloud. */
+const starts = new Map<string, Promise<Planned>>();
+
 /** What a change of the development stack changes; of one that was changed before, where it would be a mistake alone. */
 async function effect(
   change: (options: Options) => void,
@@ -566,7 +566,9 @@ async function effect(
 ): Promise<string[]> {
   const options = structuredClone(development.options);
   earlier?.(options);
-  const from = earlier ? await planOf(options) : dev;
+  const from = earlier
+    ? await remember(starts, JSON.stringify(options), () => planOf(options))
+    : dev;
   const changed = structuredClone(options);
   change(changed);
   return grouped(changes(from, await planOf(changed)));
@@ -660,7 +662,7 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
 };
 
 test.serial(
-  "what each option and each secret changes is as reviewed, and each changes something",
+  "what each option and each secret changes is as reviewed, and each changes something (slow)",
   async (t) => {
     t.timeout(1_200_000);
     const rows: string[] = [];
@@ -902,7 +904,7 @@ const anyOptions = fc
   }));
 
 test.serial(
-  "property: any valid cloud has a plan of unique names, known texts and no secret in them",
+  "property: any valid cloud has a plan of unique names, known texts and no secret in them (slow)",
   async (t) => {
     t.timeout(600_000);
     const secretsIn = (cloud: Options): string[] =>

@@ -1,4 +1,5 @@
 import type { Cloud } from "../../../components/config";
+import { once } from "../../../components/config/once";
 import { parsedCloud } from "../../fixtures/config/fixtures";
 import { clouds, type SnapshotCloud } from "./clouds";
 import { planOf, type Planned } from "./plan";
@@ -25,9 +26,9 @@ export function texts(path: RegExp): Text[] {
   });
 }
 
-export function cloudOf({ stack, options }: SnapshotCloud): Cloud {
-  return parsedCloud(options, stack);
-}
+export const cloudOf = once(({ stack, options }: SnapshotCloud): Cloud =>
+  parsedCloud(options, stack),
+);
 
 type Sections = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
 

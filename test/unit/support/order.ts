@@ -1,3 +1,4 @@
+import { once } from "../../../components/config/once";
 import { table } from "../../../tools/architecture";
 import { type Planned, stepsOf } from "./plan";
 
@@ -40,8 +41,8 @@ export function orderTable(plan: Planned): string {
 }
 
 /** All that has to be there before a resource. */
-export function waitsFor(plan: Planned, name: string): Set<string> {
+export const waitsFor = once((plan: Planned, name: string): ReadonlySet<string> => {
   const found = new Set(plan.named(name).dependsOn);
   for (const each of found) for (const earlier of plan.named(each).dependsOn) found.add(earlier);
   return found;
-}
+});

@@ -4,12 +4,17 @@ import type {
   RegisterResourceOutputsRequest,
   RegisterResourceRequest,
 } from "@pulumi/pulumi/proto/resource_pb";
+// The module itself: what `import` gives cannot be written to.
+// eslint-disable-next-line @typescript-eslint/no-require-imports
+import debuggable = require("@pulumi/pulumi/runtime/debuggable");
 import { MockMonitor, type MockResourceArgs } from "@pulumi/pulumi/runtime/mocks";
 import * as runtimeSettings from "@pulumi/pulumi/runtime/settings";
 import { RUNNER, type StepDocument, withoutSudo } from "../../../components/core/document";
 import { withoutBundles } from "../../../components/core/state";
 import { FIRST_VALUES } from "../../../components/guards/first-values";
 import { parsedCloud, project, type Options, SEED } from "../../fixtures/config/fixtures";
+import { clouds } from "./clouds";
+import { oncePerRun } from "./once-per-run";
 
 /**
  * The plan of a configuration: index.ts itself, run against a monitor that records all that Pulumi's engine would be
@@ -67,7 +72,38 @@ export interface PlanOptions {
 
 /** Plans a configuration given as in a stack file, options by bare name. */
 export async function planOf(options: Options, settings: PlanOptions = {}): Promise<Planned> {
-  const { stack = "dev", seed = true, preview = false } = settings;
+  const { stack = "dev", ...unusual } = settings;
+  const key = JSON.stringify([stack, options]);
+  const isExample =
+    Object.keys(unusual).length === 0 &&
+    clouds.some((each) => JSON.stringify([each.stack, each.options]) === key);
+  const make = (): Promise<Recorded> => record(options, { ...settings, stack });
+  const { resources, outputs } = await (isExample ? oncePerRun(key, make) : make());
+
+  const unbundled = withSteps(resources);
+  const byName = new Map([...resources, ...unbundled].map((resource) => [resource.name, resource]));
+  return {
+    resources: unbundled,
+    registered: resources,
+    outputs,
+    named(name) {
+      const found = byName.get(name);
+      if (found === undefined) throw new Error(`there is no resource ${name} in the plan`);
+      return found;
+    },
+  };
+}
+
+interface Recorded {
+  readonly resources: readonly Registered[];
+  readonly outputs: Planned["outputs"];
+}
+
+async function record(
+  options: Options,
+  settings: PlanOptions & { readonly stack: string },
+): Promise<Recorded> {
+  const { stack, seed = true, preview = false } = settings;
   // A mistake is the test's own, and inside of the program it would be an unhandled rejection.
   parsedCloud(options, stack);
   process.env[FIRST_VALUES] = settings.isNew ? "" : "{}";
@@ -99,10 +135,12 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
   // The program is its module's body: it runs again only if it is loaded again.
   const index = path.join(__dirname, "../../../index.ts");
   Reflect.deleteProperty(require.cache, index);
-  // The SDK takes a stack trace of every promise and resource it makes, which is most of a plan's time.
+  // The SDK takes a stack trace of every promise and resource it makes, and watches each promise. That is most of a plan's time.
   const { stackTraceLimit } = Error;
   const sdk = pulumi.Resource as unknown as { callsites: () => unknown[] };
   const { callsites } = sdk;
+  const { debuggablePromise } = debuggable;
+  Object.assign(debuggable, { debuggablePromise: (promise: unknown) => promise });
   Error.stackTraceLimit = 0;
   sdk.callsites = () => [];
   try {
@@ -120,20 +158,10 @@ export async function planOf(options: Options, settings: PlanOptions = {}): Prom
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
     sdk.callsites = callsites;
+    Object.assign(debuggable, { debuggablePromise });
   }
 
-  const unbundled = withSteps(resources);
-  const byName = new Map([...resources, ...unbundled].map((resource) => [resource.name, resource]));
-  return {
-    resources: unbundled,
-    registered: resources,
-    outputs,
-    named(name) {
-      const found = byName.get(name);
-      if (found === undefined) throw new Error(`there is no resource ${name} in the plan`);
-      return found;
-    },
-  };
+  return { resources, outputs };
 }
 
 function withSteps(resources: readonly Registered[]): Registered[] {
