@@ -103,7 +103,7 @@ test("docs/upgrade.md lists the former commands", (t) => {
   isCurrent(t, "docs/upgrade.md", withSections(read("docs/upgrade.md"), formerTables()));
 });
 
-test("docs/options.md describes all options, and what a change restarts", (t) => {
+test("docs/options.md describes all options, and what a change restarts (slow)", (t) => {
   const file = "docs/options.md";
   const options = optionsReference(jsonSchema(), effectsOfOptions(cloud));
   isCurrent(t, file, withSections(read(file), { options }));
