@@ -1,3 +1,6 @@
+import * as fs from "node:fs";
+import { createRequire } from "node:module";
+import * as path from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 // The module itself: what `import` gives cannot be written to.
 // eslint-disable-next-line @typescript-eslint/no-require-imports
@@ -43,6 +46,15 @@ export function withoutTraces(): void {
     debug: (...args: Parameters<typeof debug>) =>
       CHATTER.test(args[0]) ? Promise.resolve() : debug(...args),
   });
-  // Where in the program a resource was made: it goes into the state with the whole stack.
-  (pulumi.Resource as unknown as { callsites: () => readonly object[] }).callsites = () => [];
+  withoutPositions();
+}
+
+/** Where in the program a resource was made: it goes into the state with the whole stack. */
+function withoutPositions(): void {
+  const none = (): readonly object[] => [];
+  if ("callsites" in pulumi.Resource) Object.assign(pulumi.Resource, { callsites: none });
+  // Later SDKs have a module for it.
+  const load = createRequire(__filename);
+  const file = path.join(load.resolve("@pulumi/pulumi"), "../runtime/stackTrace.js");
+  if (fs.existsSync(file)) Object.assign(load(file) as object, { getStackTrace: none });
 }

@@ -1,4 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { RegisterResourceRequest } from "@pulumi/pulumi/proto/resource_pb";
+import type { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import test from "ava";
 // The module itself, as components/core/traces.ts changes it.
 // eslint-disable-next-line @typescript-eslint/no-require-imports
@@ -21,12 +23,23 @@ async function traceOf(): Promise<string | undefined> {
   return (promise as Traced)._debugStackTrace;
 }
 
-const callsites = (): readonly unknown[] =>
-  (pulumi.Resource as unknown as { callsites: () => unknown[] }).callsites();
+/** The stack that the engine gets with a resource. */
+async function callsites(): Promise<readonly unknown[]> {
+  await pulumi.runtime.setMocks({ newResource: () => ({ id: "", state: {} }), call: () => ({}) });
+  const monitor = pulumi.runtime.getMonitor() as unknown as MockMonitor;
+  const register = monitor.registerResource.bind(monitor);
+  let frames: readonly unknown[] = [];
+  monitor.registerResource = (request: RegisterResourceRequest, callback) => {
+    frames = request.getStacktrace()?.getFramesList() ?? [];
+    return register(request, callback);
+  };
+  await new Promise((done) => new pulumi.ComponentResource("test:test:Test", "a").urn.apply(done));
+  return frames;
+}
 
 test.serial("the SDK takes a stack trace of each promise and each resource", async (t) => {
   t.regex((await traceOf()) ?? "", /^\s+at /m);
-  t.true(callsites().length > 0);
+  t.true((await callsites()).length > 0);
 });
 
 test.serial("and none any more, while errors have theirs", async (t) => {
@@ -34,7 +47,7 @@ test.serial("and none any more, while errors have theirs", async (t) => {
   withoutTraces();
   withoutTraces();
   t.is(await traceOf(), "Error");
-  t.deepEqual(callsites(), []);
+  t.deepEqual(await callsites(), []);
   t.is(Error.stackTraceLimit, stackTraceLimit);
   t.regex(new Error("a mistake").stack ?? "", /^\s+at /m);
 });
