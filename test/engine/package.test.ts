@@ -85,6 +85,15 @@ for (const flags of [
   });
 }
 
+test("Pulumi finds no need for libvirt's plugin in the package", async (t) => {
+  const site = await installed(t);
+  await site.run(INIT);
+  const { plugins } = JSON.parse(await site.run('eval "$(./cloud env)"; pulumi about --json')) as {
+    plugins: { name: string }[];
+  };
+  t.deepEqual(plugins.map(({ name }) => name).sort(), ["command", "nodejs", "openstack"]);
+});
+
 test("an init that fails leaves no file", async (t) => {
   const site = await installed(t);
   const { status, said } = await site.attempt(`${INIT} --secrets-provider none`);

@@ -7,12 +7,14 @@
 const { spawn } = require("node:child_process");
 const fs = require("node:fs");
 const path = require("node:path");
+const { debuglog } = require("node:util");
 const grpc = require("@grpc/grpc-js");
 const { Empty } = require("google-protobuf/google/protobuf/empty_pb.js");
 const { LanguageRuntimeService } = require("@pulumi/pulumi/proto/language_grpc_pb.js");
 const language = require("@pulumi/pulumi/proto/language_pb.js");
 const plugin = require("@pulumi/pulumi/proto/plugin_pb.js");
 const { version } = require("./package.json");
+const { requiredPlugins } = require("./plugins.js");
 
 /**
  * @typedef {import("node:child_process").ChildProcess} ChildProcess
@@ -28,6 +30,9 @@ const PARENT_POLL_MS = 500;
 
 const SDK_MISSING =
   "It looks like the Pulumi SDK has not been installed. Have you run npm install or yarn install?";
+
+// Prints with NODE_DEBUG=pulumi.
+const debug = debuglog("pulumi");
 
 /** An error to be shown to the user as it is. */
 class UserError extends Error {}
@@ -331,6 +336,25 @@ function programDependencies(request) {
   return response;
 }
 
+/** @param {import("@pulumi/pulumi/proto/language_pb").GetRequiredPackagesRequest} request */
+function requiredPackages(request) {
+  const response = new language.GetRequiredPackagesResponse();
+  for (const found of requiredPlugins(programOf(request.getInfo()).directory, debug)) {
+    const dependency = response.addPackages(new plugin.PackageDependency());
+    dependency.setKind("resource");
+    dependency.setName(found.name);
+    dependency.setVersion(found.version);
+    dependency.setServer(found.server);
+    if (found.parameterization === undefined) continue;
+    const parameterization = new plugin.PackageParameterization();
+    parameterization.setName(found.parameterization.name);
+    parameterization.setVersion(found.parameterization.version);
+    parameterization.setValue(found.parameterization.value);
+    dependency.setParameterization(parameterization);
+  }
+  return response;
+}
+
 function about() {
   const response = new language.AboutResponse();
   response.setExecutable(process.execPath);
@@ -433,9 +457,7 @@ function main() {
   server.addService(LanguageRuntimeService, {
     handshake: unary(() => new language.LanguageHandshakeResponse()),
     getPluginInfo: unary(pluginInfo),
-    // Plugins are found when they are used. To name them here would make the engine try to download them.
-    getRequiredPackages: unary(() => new language.GetRequiredPackagesResponse()),
-    getRequiredPlugins: unary(() => new language.GetRequiredPluginsResponse()),
+    getRequiredPackages: unary((call) => requiredPackages(call.request)),
     run: unary((call) => run(engine, call)),
     runPlugin: streaming(runPlugin),
     installDependencies: streaming(installDependencies),

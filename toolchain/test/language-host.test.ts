@@ -1,8 +1,16 @@
 // The Node language host: programs, policy packs and what becomes of them when the engine stops. Driven by the real CLI.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { join } from "node:path";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
 import test from "ava";
 import { Project } from "./support/cli";
 import type { Running } from "./support/cli";
@@ -181,6 +189,37 @@ test.serial("install and about", async (t) => {
   const missing = await project.run(["preview"]);
   t.not(missing.code, 0);
   t.regex(missing.output, /the Pulumi SDK has not been installed/);
+});
+
+test.serial("every installed package names its plugin, used or not", async (t) => {
+  const project = await newProject("discovery", { "index.ts": "" });
+  const at = (file: string): string => join(project.folder, file);
+  rmSync(at("node_modules"));
+  const marked = (name: string, more = {}): string =>
+    JSON.stringify({ name, version: "1.0.0", pulumi: { resource: true, ...more } });
+  const files = {
+    "node_modules/@pulumi/plain/package.json": marked("@pulumi/plain"),
+    "node_modules/it/sdks/deep/package.json": marked("any", { name: "deep", version: "2.0.0" }),
+    "node_modules/unmarked/package.json": marked("@pulumi/unmarked", { resource: false }),
+    "node_modules/broken/package.json": "{",
+    "linked/package.json": marked("@pulumi/linked"),
+    "sdks/outside/package.json": marked("@pulumi/outside"),
+    "policy/PulumiPolicy.yaml": "runtime: nodejs\n",
+    "policy/node_modules/it/package.json": marked("@pulumi/policed"),
+  };
+  for (const file of Object.keys(files)) mkdirSync(dirname(at(file)), { recursive: true });
+  project.write(files);
+  // Both hosts visit a folder once, so its target lies outside of the project.
+  renameSync(at("linked"), join(folder.path, "linked"));
+  symlinkSync(join(folder.path, "linked"), at("node_modules/linked"));
+  symlinkSync("..", at("node_modules/it/loop"));
+
+  const about = await project.run(["about", "--json"]);
+  const { plugins } = JSON.parse(about.output) as { plugins: Record<string, string>[] };
+  t.deepEqual(
+    plugins.flatMap(({ name, version }) => (name === "nodejs" ? [] : `${name} ${version}`)).sort(),
+    ["deep 2.0.0", "linked 1.0.0", "plain 1.0.0"],
+  );
 });
 
 test.serial("a policy pack passes or stops an update", async (t) => {
