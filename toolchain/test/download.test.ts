@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import test from "ava";
+import test, { type ExecutionContext } from "ava";
 import { repository, temporaryFolder } from "./support/toolchain";
 
 /** In place of Pulumi's installer: it writes a program that can do no more than be asked for its version, and install a plugin. */
@@ -19,7 +19,8 @@ EOF
 chmod +x "$root/bin/pulumi"
 `;
 
-test("Pulumi is downloaded where it is missing, and then used", (t) => {
+/** A machine without Pulumi. `asked` is the file in which its curl notes each call. */
+function bareMachine(t: ExecutionContext) {
   const folder = temporaryFolder("download");
   t.teardown(folder.remove);
   const [bin, asked] = [join(folder.path, "bin"), join(folder.path, "asked")];
@@ -34,16 +35,30 @@ test("Pulumi is downloaded where it is missing, and then used", (t) => {
     `#!/bin/sh\necho "$*" >>${asked}\ncat ${folder.path}/install.sh\n`,
   );
   chmodSync(join(bin, "curl"), 0o755);
-  const run = (): { stdout: string; stderr: string } =>
+  const run = (more = {}): { status: number | null; stdout: string; stderr: string } =>
     spawnSync(join(repository, "toolchain/toolchain"), ["env"], {
       encoding: "utf8",
-      env: { HOME: folder.path, PATH: bin },
+      env: { HOME: folder.path, PATH: bin, ...more },
     });
+  return { run, asked, pulumi: join(folder.path, ".cache/openstack-ha/toolchain/pulumi-") };
+}
 
-  const pulumi = join(folder.path, ".cache/openstack-ha/toolchain/pulumi-");
+test("Pulumi is downloaded where it is missing, and then used", (t) => {
+  const { run, asked, pulumi } = bareMachine(t);
   const first = run();
   t.true(first.stdout.includes(`export PATH=${pulumi}`), first.stderr);
   t.regex(first.stderr, /downloading Pulumi [\d.]+\n/);
   t.is(run().stdout, first.stdout);
   t.regex(readFileSync(asked, "utf8"), /^.*https:\/\/get\.pulumi\.com\/install\.sh\n$/);
+});
+
+test("a later engine can be asked for, and no other", (t) => {
+  const { run, pulumi } = bareMachine(t);
+  const later = run({ OPENSTACK_HA_ENGINE: "3.999.0" });
+  t.true(later.stdout.includes(`export PATH=${pulumi}3.999.0/bin`), later.stderr);
+  for (const version of ["3.99.0", "latest"]) {
+    const { status, stderr } = run({ OPENSTACK_HA_ENGINE: version });
+    t.is(status, 1);
+    t.regex(stderr, /OPENSTACK_HA_ENGINE: expected a version from .* Fix: /);
+  }
 });
