@@ -6,7 +6,7 @@
 # branches do not get it: where it is missing, the report stays an artefact.
 preview:
   stage: review
-  image: node:20-bookworm
+  image: node:22-bookworm
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   parallel:
