@@ -1,6 +1,6 @@
 // Where there is no Pulumi, the official one is downloaded, once.
 
-import { spawnSync } from "node:child_process";
+import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -35,8 +35,8 @@ function bareMachine(t: ExecutionContext) {
     `#!/bin/sh\necho "$*" >>${asked}\ncat ${folder.path}/install.sh\n`,
   );
   chmodSync(join(bin, "curl"), 0o755);
-  const run = (more = {}): { status: number | null; stdout: string; stderr: string } =>
-    spawnSync(join(repository, "toolchain/toolchain"), ["env"], {
+  const run = (more = {}, ...parts: string[]): SpawnSyncReturns<string> =>
+    spawnSync(join(repository, "toolchain/toolchain"), ["env", ...parts], {
       encoding: "utf8",
       env: { HOME: folder.path, PATH: bin, ...more },
     });
@@ -61,4 +61,10 @@ test("a later engine can be asked for, and no other", (t) => {
     t.is(status, 1);
     t.regex(stderr, /OPENSTACK_HA_ENGINE: expected a version from .* Fix: /);
   }
+});
+
+test("libvirt's plugin is downloaded for that backend alone", (t) => {
+  const { run } = bareMachine(t);
+  t.notRegex(run().stderr, /libvirt/);
+  t.regex(run({}, "libvirt").stderr, /downloading plugin libvirt 0\.5\.4\n/);
 });
