@@ -11,6 +11,7 @@ import { CLOUD, type State } from "./core/state";
 import { Guards } from "./guards";
 import { withoutSkippedUpdate } from "./guards/due-updates";
 import { checkFirstValues, firstValues, recordedValues } from "./guards/first-values";
+import { refuseRsaKeys } from "./guards/host-keys";
 import { knownHosts } from "./guards/host-life";
 import { interrupted } from "./guards/messages";
 import { hosts } from "./hosts/backend";
@@ -172,6 +173,7 @@ function prepare(args?: OpenStackCloudArgs): {
     const source = { ...given, firstValues: firstValues(state, given.raw) };
     const configured = cloudOf(source);
     useTimeFactor(configured);
+    refuseRsaKeys(configured);
     checkFirstValues(configured, state, given.raw);
     const cloud = withoutSkippedUpdate(configured, state);
     const journal = new Journal(state);

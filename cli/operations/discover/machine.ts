@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { collect } from "../../../components/core/process";
+import { isRsa, NEW_KEYS, RSA_FOUND } from "../../../components/guards/host-keys";
 import {
   type Link,
   links,
@@ -96,6 +97,10 @@ export function parseMachine(text: string): Machine {
   const sections = sectionsOf(text);
   const rows = (name: string): string[] => sections.get(name) ?? [];
   const [user = "root", client = "", , address = "", port = 22] = rows("login").join().split(" ");
+  if (isRsa(rows("key")[0]))
+    throw new Error(
+      `${rows("hostname").join()}: ${RSA_FOUND}. Fix: run \`${NEW_KEYS}\` there, then try again`,
+    );
   return {
     hostname: rows("hostname").join(),
     hostKey: rows("key").join(" ").split(" ", 2).join(" "),

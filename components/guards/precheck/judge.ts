@@ -15,6 +15,7 @@ import {
   type Ping,
   type Unreached,
 } from "./facts";
+import { RSA_FIX, RSA_FOUND, rsaKeys } from "../host-keys";
 import { judgeHardware } from "./hardware";
 import { judgeWatchdog } from "./watchdog";
 import { judgeProcessors } from "./processors";
@@ -106,6 +107,8 @@ export function judge(
     }
   }
   judgeWay(cloud, facts, on());
+  for (const { host, option } of rsaKeys(cloud))
+    on(host)("ssh", option)(RSA_FOUND, RSA_FIX, "error");
   for (const each of known) {
     judgeSystem(cloud, each);
     judgeStorage(cloud, each);
