@@ -1,10 +1,9 @@
-import { connect } from "node:net";
-import { setTimeout } from "node:timers/promises";
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { bundleText, only } from "./bundle";
 import { asRoot, RUNNER, sortedJson } from "./document";
 import { asRebuilt, type Host } from "../hosts/host";
+import { supervised } from "../hosts/supervisor";
 import type { Journal } from "./journal";
 import type { PlannedStep } from "./order";
 import type { Library } from "./shared";
@@ -63,8 +62,8 @@ export function bundleWork(
 export class Step extends command.remote.Command {
   constructor(name: string, work: Work, opts: pulumi.CustomResourceOptions) {
     const { host, stdin, update } = work;
-    // A run may first wait for its twin, whose connection was lost: the engine's bound is twice the host's.
-    const timeout = `${2 * work.timeout + TIMEOUT_MARGIN}s`;
+    // A run may first wait for its twin, whose connection was lost: the program's bound is twice the host's.
+    const seconds = 2 * work.timeout + TIMEOUT_MARGIN;
     super(
       name,
       {
@@ -74,12 +73,7 @@ export class Step extends command.remote.Command {
         stdin,
         addPreviousOutputInEnv: false,
       },
-      {
-        ...opts,
-        ...withMachine(host),
-        customTimeouts: { create: timeout, update: timeout },
-        hooks: { ...opts.hooks, onError: [retryDroppedConnection(host)] },
-      },
+      supervised(host, { name, seconds, usesRunner: true }, { ...opts, ...withMachine(host) }),
     );
   }
 
@@ -117,81 +111,6 @@ export function connectionDefaults({ timeFactor }: Pick<Cloud, "timeFactor">): {
   dialErrorLimit: number;
   perDialTimeout: number;
 } {
-  // Two dials, each with enough time for a busy host. retryDroppedConnection decides on more.
+  // Two dials, each with enough time for a busy host. components/hosts/supervisor.ts decides on more.
   return { dialErrorLimit: 1, perDialTimeout: 10 * timeFactor };
-}
-
-const DROPPED =
-  /EOF|connection reset|broken pipe|connection refused|i\/o timeout|no route to host|network is unreachable|remote command exited without exit status|deadline exceeded/i;
-const RETRIES = 3;
-
-/** Seconds that a silent host gets after its first dials: with them 30, and a lab's host that was fenced is back after 15 to 25. */
-const PATIENCE = 20;
-
-const hooks = new Map<string, pulumi.ErrorHook>();
-
-/**
- * Run again a step whose connection was lost: its twin on the host ends by itself, and the repeated one finds its work
- * done. What a step reports as failed is final. The steps of a host that does not answer wait for it together, once, and it is
- * reported once. Made on first use, because it speaks to the engine.
- */
-export function retryDroppedConnection(
-  host: Pick<Host, "name" | "ssh" | "connection">,
-): pulumi.ErrorHook {
-  const known = hooks.get(host.name);
-  if (known) return known;
-  let answer: Promise<boolean> | undefined;
-  const hook = new pulumi.ErrorHook(`openstack-ha-connection-${host.name}`, async ({ errors }) => {
-    const [latest = ""] = errors;
-    if (!isDroppedConnection(errors)) return false;
-    if (!latest.includes("failed attempts")) return true;
-    answer ??= answersAgain(host, errors);
-    const back = await answer;
-    if (back) answer = undefined;
-    return back;
-  });
-  hooks.set(host.name, hook);
-  return hook;
-}
-
-/** Whether it is worth dialling again. */
-async function answersAgain(
-  { name, ssh: { address, port }, connection }: Pick<Host, "name" | "ssh" | "connection">,
-  errors: readonly string[],
-): Promise<boolean> {
-  const [latest = ""] = errors;
-  if ("proxy" in connection) {
-    // Only a dial gets through a bastion.
-    await setTimeout(5_000);
-    if (errors.length < RETRIES) return true;
-  } else {
-    // Dials that timed out took 20 s.
-    const end = Date.now() + (/timeout|deadline/.test(latest) ? 5 : PATIENCE) * 1000;
-    do {
-      await setTimeout(1_000);
-      if (await isOpen(address, port)) return true;
-    } while (Date.now() < end);
-  }
-  await pulumi.log.error(
-    `${name} does not answer on ${address}:${port} (${latest.split(": ").at(-1)}). Fix: start it, then run ./cloud up again`,
-  );
-  return false;
-}
-
-function isOpen(host: string, port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: 3_000 });
-    const end = (open: boolean) => (): void => {
-      socket.destroy();
-      resolve(open);
-    };
-    socket.on("connect", end(true)).on("timeout", end(false)).on("error", end(false));
-  });
-}
-
-/** Whether the newest of these errors (newest first) is worth another try. */
-export function isDroppedConnection(errors: readonly string[]): boolean {
-  const latest = errors[0] ?? "";
-  const failed = latest.includes("Process exited with status");
-  return !failed && DROPPED.test(latest) && errors.length <= RETRIES;
 }

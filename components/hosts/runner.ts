@@ -10,9 +10,11 @@ import {
   scriptFile,
   sortedJson,
 } from "../core/document";
-import { retryDroppedConnection, withMachine } from "../core/step";
+import { withMachine } from "../core/step";
+import { stretched } from "../core/time";
 import type { Host } from "./host";
 import type { SharedTexts } from "./shared-texts";
+import { supervised } from "./supervisor";
 import type { Journal } from "../core/journal";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */
@@ -74,12 +76,12 @@ function run(
       stdin,
       addPreviousOutputInEnv: false,
     },
-    {
-      ...options,
-      ...withMachine(host),
-      customTimeouts: { create: "10m", update: "10m" },
-      hooks: { ...options.hooks, onError: [retryDroppedConnection(host)] },
-    },
+    supervised(
+      host,
+      // apt may wait 300 s for its lock, twice.
+      { name, seconds: stretched(900), usesRunner: program.startsWith(RUNNER) },
+      { ...options, ...withMachine(host) },
+    ),
   );
 }
 

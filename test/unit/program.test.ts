@@ -6,7 +6,7 @@ import { hostsRunning, SERVICES, servicesIn } from "../../components/services";
 import { optionalServices, rotatableNames } from "../../components/config/secret-names";
 import { remember } from "../../components/config/once";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
-import { isDroppedConnection } from "../../components/core/step";
+import { isDroppedConnection } from "../../components/hosts/supervisor";
 import { plainSecrets } from "../../components/secrets";
 import { explain } from "../../plan/explain";
 import { parsedCloud, set, type Options, SEED } from "../fixtures/config/fixtures";
@@ -292,8 +292,12 @@ test("every remote command has its time, is repeated on a dropped connection, an
       const { name, inputs, timeouts } = resource;
       t.regex(timeouts.create, /^\d+[sm]$/, name);
       t.is(timeouts.update, timeouts.create, name);
-      t.deepEqual(resource.errorHooks, [`openstack-ha-connection-${hostOf(name, cloud)}`], name);
-      t.deepEqual(resource.lifecycleHooks, [], name);
+      t.deepEqual(resource.errorHooks, ["openstack-ha-connection"], name);
+      t.deepEqual(
+        new Set(resource.lifecycleHooks),
+        new Set(["openstack-ha-begin", "openstack-ha-end"]),
+        name,
+      );
       t.is(resource.deletedWith, `lab-host-${hostOf(name, cloud)}`, name);
       // Output of the last run in the environment would need the host's SSH server to accept it.
       t.is(inputs.addPreviousOutputInEnv, false, name);

@@ -17,6 +17,7 @@ export const keyOf = (name: string): ReturnType<typeof sshKeyPair> =>
 export class Machines {
   private readonly names: string[] = [];
   private readonly running = new Map<string, ChildProcess>();
+  private readonly frozen = new Map<string, string[]>();
   private cables = 0;
 
   private constructor(
@@ -88,11 +89,18 @@ ip link set lo up; ip address add ${address}/24 dev eth0; ip link set eth0 up
 
   /** Its kernel still answers, and accepts connections. */
   freeze(name: string): void {
-    this.signal(name, "SIGSTOP");
+    // Parents first, so that none starts another meanwhile. A child may have ended by itself.
+    const stop = (pid: string): string[] => {
+      spawnSync("kill", ["-STOP", pid]);
+      return [pid, ...childrenOf(pid).flatMap(stop)];
+    };
+    // unshare would stop together with its own child.
+    const [first] = childrenOf(String(this.running.get(name)!.pid));
+    this.frozen.set(name, childrenOf(first!).flatMap(stop));
   }
 
   thaw(name: string): void {
-    this.signal(name, "SIGCONT");
+    spawnSync("kill", ["-CONT", ...this.frozen.get(name)!]);
   }
 
   /** Its open SSH connections. */
@@ -111,22 +119,13 @@ ip link set lo up; ip address add ${address}/24 dev eth0; ip link set eth0 up
   close(): void {
     for (const child of [...this.running.values(), this.holder]) child.kill("SIGKILL");
   }
-
-  /** To the processes below its first one, parents first, so that none starts another meanwhile. */
-  private signal(name: string, signal: NodeJS.Signals): void {
-    const below = (pid: number, isFirst = false): void => {
-      const { stdout } = spawnSync("ps", ["-o", "pid=", "--ppid", String(pid)]);
-      for (const child of stdout.toString().match(/\d+/g) ?? []) {
-        // unshare would stop with the first one. Another may have ended by itself.
-        if (!isFirst) spawnSync("kill", ["-s", signal, child]);
-        below(Number(child));
-      }
-    };
-    below(this.running.get(name)!.pid!, true);
-  }
 }
 
 const READY = "echo ready >&2";
+
+function childrenOf(pid: string): string[] {
+  return spawnSync("ps", ["-o", "pid=", "--ppid", pid]).stdout.toString().match(/\d+/g) ?? [];
+}
 
 const inNetworkOf = ({ pid }: ChildProcess): string[] => ["nsenter", `-t${pid!}`, "--net", "--"];
 
