@@ -1,6 +1,6 @@
 // Command pulumi-resource-command is a stand-in for the official Pulumi "command" plugin, version 1.2.1, for machines that cannot
 // download it. It keeps the official contract (tokens, properties, state, rules for update and replacement, error texts), so a
-// stack can be moved between the two at any time.
+// stack can be moved between the two at any time. It has the official plugin's weaknesses on purpose, so that tests meet what users meet.
 package main
 
 import (
@@ -41,7 +41,6 @@ func provider() p.Provider {
 }
 
 func main() {
-	go exitWithParent()
 	if err := p.RunProvider(context.Background(), name, version, provider()); err != nil {
 		fmt.Fprintln(os.Stderr, "pulumi-resource-command:", err)
 		os.Exit(1)

@@ -7,7 +7,7 @@ import { local } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import test from "ava";
 import { saying, Session } from "./support/session";
-import { eventually, isAlive, ours, temporaryFolder } from "./support/toolchain";
+import { temporaryFolder } from "./support/toolchain";
 
 const folder = temporaryFolder("local");
 const at = (name: string): string => join(folder.path, name);
@@ -284,21 +284,14 @@ test.serial("standard input need not be read, and may come from a pipe", async (
   await session.destroy();
 });
 
-(ours ? test.serial : test.serial.skip)(
-  // The official plugin ends only the shell, and then waits for what the shell has started.
-  "a time limit ends a command with all that it has started",
-  async (t) => {
-    const outcome = await session.up(() => {
-      new local.Command(
-        "endless",
-        { create: `sleep 300 & echo $! >${at("endless.pid")}; wait` },
-        { customTimeouts: { create: "2s" } },
-      );
-      return Promise.resolve();
-    });
-    t.regex(saying(outcome, "endless", "error"), /context deadline exceeded/);
-    t.true(outcome.milliseconds < 20_000, `took ${outcome.milliseconds} ms`);
-    const pid = Number(lines("endless.pid")[0]);
-    t.true(await eventually(() => !isAlive(pid), 5_000));
-  },
-);
+test.serial("a time limit kills only the shell, and waits for what that has started", async (t) => {
+  const outcome = await session.up(() => {
+    new local.Command(
+      "endless",
+      { create: "(while kill -0 $$ 2>/dev/null; do sleep 0.2; done; echo outlived) & wait" },
+      { customTimeouts: { create: "2s" } },
+    );
+    return Promise.resolve();
+  });
+  t.regex(saying(outcome, "endless", "error"), /signal: killed: running .*\noutlived\n/);
+});

@@ -2,9 +2,9 @@
 
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
-import { remote } from "@pulumi/command";
+import { local, remote } from "@pulumi/command";
 import type { types } from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import test from "ava";
@@ -20,7 +20,7 @@ import {
   withPasswordUser,
 } from "./support/sshd";
 import type { Agent, Key, SshServer } from "./support/sshd";
-import { eventually, isAlive, ours, sleep, temporaryFolder } from "./support/toolchain";
+import { eventually, sleep, temporaryFolder } from "./support/toolchain";
 
 type Connection = types.input.remote.ConnectionArgs;
 
@@ -344,10 +344,6 @@ test.serial("every way to log in", async (t) => {
   const keyless = { host: "127.0.0.1", port: server.port, user };
   const logins: Record<string, Connection> = {
     "ecdsa-host-key": connection({ hostKey: server.hostKey.public }),
-    // Signed with SHA-2; the servers of today refuse what SHA-1 signs. The official plugin asks for that.
-    ...(ours && {
-      "rsa-host-key": connection({ port: withRsa.port, hostKey: withRsa.hostKey.public }),
-    }),
     "rsa-key": connection({ port: withRsa.port, privateKey: old.private }),
     "encrypted-key": connection({
       port: withRsa.port,
@@ -395,9 +391,11 @@ test.serial("every way to log in", async (t) => {
 test.serial("every failure is told, and what has failed is not in the state", async (t) => {
   const refused = await freePort();
   const stranger = generateKey(at("stranger"));
-  // Accepts a connection and never says a word.
-  const silent = createServer();
-  const { port: silentPort } = await listen(silent);
+  const withRsa = await startSshd(at("sshd-rsa-host"), {
+    authorized: [key.public],
+    hostKeyType: "rsa",
+  });
+  const proxy = { host: "127.0.0.1", port: server.port, user, privateKey: key.private };
   const fails: Record<string, Partial<remote.CommandArgs>> = {
     "exit-code": { create: "echo before; echo why >&2; exit 3" },
     signal: { create: "kill -9 $$" },
@@ -431,13 +429,22 @@ test.serial("every failure is told, and what has failed is not in the state", as
       create: "true",
       connection: connection({ agentSocketPath: at("nowhere.sock") }),
     },
-    // With the official plugin the time limit does not cover the SSH handshake: it would wait for ever.
-    ...(ours && {
-      silent: {
-        create: "true",
-        connection: connection({ port: silentPort, perDialTimeout: 1, dialErrorLimit: 1 }),
-      },
-    }),
+    "rsa-host-key": {
+      create: "true",
+      connection: connection({
+        port: withRsa.port,
+        hostKey: withRsa.hostKey.public,
+        dialErrorLimit: 1,
+      }),
+    },
+    "behind-proxy-host-key": {
+      create: "true",
+      connection: connection({ hostKey: stranger.public, dialErrorLimit: 1, proxy }),
+    },
+    "behind-proxy-not-authorized": {
+      create: "true",
+      connection: connection({ privateKey: stranger.private, dialErrorLimit: 1, proxy }),
+    },
   };
   const outcome = await session.up(
     () => {
@@ -464,7 +471,7 @@ test.serial("every failure is told, and what has failed is not in the state", as
     },
     { continueOnError: true },
   );
-  silent.close();
+  withRsa.stop();
   t.not(outcome.error, undefined);
   t.true(outcome.milliseconds < 60_000, `took ${outcome.milliseconds} ms`);
   const told = (name: string, what: RegExp): void => {
@@ -489,7 +496,9 @@ test.serial("every failure is told, and what has failed is not in the state", as
   told("not-authorized", /unable to authenticate/);
   told("not-a-key", /ssh: no key found/);
   told("no-agent", /dial unix .*nowhere\.sock/);
-  if (ours) told("silent", /after 1 failed attempts: /);
+  told("rsa-host-key", /no common algorithm for host key/);
+  told("behind-proxy-host-key", /proxy: after 1 failed attempts: ssh: handshake failed: EOF/);
+  told("behind-proxy-not-authorized", /proxy: after 1 failed attempts: ssh: handshake failed: EOF/);
   told("copy-no-source", /source\.txt/);
   told("copy-text-onto-directory", /is a directory/);
   told("copy-old-no-source", /no such file or directory/);
@@ -514,25 +523,18 @@ test.serial("what can never work is refused before anything is done", async (t) 
   t.regex(saying(assets, "assets", "error"), /archive must be a path to a file or directory/);
 });
 
-(ours ? test.serial : test.serial.skip)(
-  // The official plugin refuses it in the preview.
-  "a copy may have a source that is made on the way",
-  async (t) => {
-    const make = (): Promise<void> => {
-      const text = new remote.Command("text", { connection: connection(), create: "echo made" });
-      new remote.CopyToRemote("made", {
-        connection: connection(),
-        source: text.stdout.apply((content) => new pulumi.asset.StringAsset(content)),
-        remotePath: at("made"),
-      });
-      return Promise.resolve();
-    };
-    t.is((await session.preview(make)).error, undefined);
-    t.is((await session.up(make)).error, undefined);
-    t.is(read("made"), "made");
-    await session.destroy();
-  },
-);
+test.serial("a preview refuses a copy whose source is made on the way", async (t) => {
+  const outcome = await session.preview(() => {
+    const text = new remote.Command("text", { connection: connection(), create: "echo made" });
+    new remote.CopyToRemote("made", {
+      connection: connection(),
+      source: text.stdout.apply((content) => new pulumi.asset.StringAsset(content)),
+      remotePath: at("made"),
+    });
+    return Promise.resolve();
+  });
+  t.regex(saying(outcome, "made", "error"), /either asset or archive must be set/);
+});
 
 test.serial("a failing update leaves the resource as it was, and is tried again", async (t) => {
   const make =
@@ -564,18 +566,14 @@ test.serial("large input and output arrive whole", async (t) => {
     const output = make("output", {
       create: "head -c 10485760 /dev/zero | tr '\\0' x; echo; echo end >&2",
     });
-    // The official plugin may fail with "EOF" when a command leaves standard input unread, depending on who is faster.
-    const unread = ours ? make("unread", { create: "echo done", stdin: LARGE }).stdout : "done";
-    // The official plugin hangs on such a line, unless it logs nothing.
+    // The plugin hangs on such a line, unless it logs nothing.
     const line = make("line", {
       create: "head -c 1048576 /dev/zero | tr '\\0' x; echo; echo end",
-      logging: ours ? "stdoutAndStderr" : "none",
     });
     return Promise.resolve({
       stdin: stdin.stdout,
       output: output.stdout.apply((s) => s.length),
       outputErr: output.stderr,
-      unread,
       line: line.stdout.apply((s) => s.length),
     });
   });
@@ -584,54 +582,60 @@ test.serial("large input and output arrive whole", async (t) => {
     stdin: `${sha256(LARGE)}  -`,
     output: 10 * MIB,
     outputErr: "end",
-    unread: "done",
     line: MIB + "\nend".length,
   });
-  // The log has a line cut, at a length of our own choice.
-  if (ours)
-    t.regex(saying(outcome, "line", "info"), /^x{65536}\.\.\. \(983040 more bytes on this line\)/);
 });
 
-(ours ? test.serial : test.serial.skip)(
-  // The official plugin lets the command run to its end, however late.
-  "a time limit ends a command, at the host too",
-  async (t) => {
-    const outcome = await session.up(() => {
-      new remote.Command(
-        "endless",
-        { connection: connection(), create: `echo $$ >${at("endless.pid")}; sleep 300 & wait` },
-        { customTimeouts: { create: "2s" } },
+test.serial("no time limit ends a command, or a handshake with a silent server", async (t) => {
+  // It passes a connection on to the server only when a limit that began later has ended another command.
+  const late = createServer((socket) => {
+    void eventually(() => existsSync(at("limit-passed")), 600_000).then(() => {
+      socket.pipe(connect(server.port, "127.0.0.1")).pipe(socket);
+    });
+    writeFileSync(at("accepted"), "");
+  }).unref();
+  const { port } = await listen(late);
+  const awaits = (name: string): string => `until [ -e ${at(name)} ]; do sleep 0.2; done`;
+  const limited = { customTimeouts: { create: "1s" } };
+  const outcome = await session.up(
+    () => {
+      const create = `touch ${at("begun")}; ${awaits("limit-passed")}`;
+      new remote.Command("long", { connection: connection(), create }, limited);
+      const impatient = connection({ port, perDialTimeout: 1, dialErrorLimit: 0 });
+      new remote.Command("silent", { connection: impatient, create: "true" }, limited);
+      const both = new local.Command("both", {
+        create: `${awaits("begun")}; ${awaits("accepted")}`,
+      });
+      new local.Command(
+        "clock",
+        { create: `(while kill -0 $$; do sleep 0.2; done; touch ${at("limit-passed")}) & wait` },
+        { customTimeouts: { create: "2s" }, dependsOn: both },
       );
       return Promise.resolve();
-    });
-    t.regex(saying(outcome, "endless", "error"), /context deadline exceeded/);
-    t.true(outcome.milliseconds < 20_000, `took ${outcome.milliseconds} ms`);
-    const pid = Number(read("endless.pid"));
-    t.true(await eventually(() => !isAlive(pid), 5_000));
-  },
-);
+    },
+    { continueOnError: true },
+  );
+  late.close();
+  t.regex(saying(outcome, "clock", "error"), /signal: killed/);
+  t.deepEqual((await session.names()).sort(), ["both", "long", "silent"]);
+  await session.destroy();
+});
 
-(ours ? test.serial : test.serial.skip)(
-  // The official plugin keeps the connections of commands until it ends.
-  "no connection is left when a command has ended",
-  async (t) => {
-    const outcome = await session.up(() => {
-      let last: pulumi.Resource | undefined;
-      for (let i = 0; i < 8; i++) {
-        last = new remote.Command(
-          `one-of-many-${i}`,
-          {
-            connection: connection(),
-            // The connections of this server, by those of its processes that serve one.
-            create: `pgrep -P $(ps -o ppid= -p $PPID | tr -d ' ') sshd | wc -l`,
-          },
-          last && { dependsOn: last },
-        );
-      }
-      return Promise.resolve({ count: (last as remote.Command).stdout });
-    });
-    t.is(outcome.error, undefined);
-    t.true(Number(outcome.outputs.count) <= 2, `${String(outcome.outputs.count)} connections`);
-    await session.destroy();
-  },
-);
+test.serial("each command leaves its connection open", async (t) => {
+  const outcome = await session.up(() => {
+    let last: remote.Command | undefined;
+    for (let i = 0; i < 4; i++) {
+      last = new remote.Command(
+        `one-of-many-${i}`,
+        {
+          connection: connection(),
+          create: `ss -Htn state established sport = :${server.port} | wc -l`,
+        },
+        last && { dependsOn: last },
+      );
+    }
+    return Promise.resolve({ count: last!.stdout });
+  });
+  t.deepEqual(outcome.outputs, { count: "4" });
+  await session.destroy();
+});

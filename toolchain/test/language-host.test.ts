@@ -318,7 +318,7 @@ const endless = (port: number, key: string): string => `
   new local.Command("local", { create: "echo $$ >local.pid; sleep 300 & echo $! >below.pid; wait" });
   new remote.Command("remote", {
     connection: { host: "127.0.0.1", port: ${port}, user: "${user}", privateKey: readFileSync("${key}", "utf8") },
-    create: "echo $$ >" + process.cwd() + "/remote.pid; sleep 300 & wait",
+    create: "echo $$ >" + process.cwd() + "/remote.pid; exec sleep 300",
   });
   setInterval(() => {}, 1000);
 `;
@@ -351,37 +351,36 @@ async function startEndless(
   };
 }
 
-(ours ? test.serial : test.serial.skip)(
-  // With the official plugin a first Ctrl-C waits for remote commands, and a second one leaves them running.
-  "Ctrl-C ends everything, here and at the host",
-  async (t) => {
-    const { running, pids, stop } = await startEndless("interrupted");
-    const start = Date.now();
-    process.kill(running.pid, "SIGINT");
-    const { code, output } = await running.finished;
-    t.not(code, 0);
-    const took = Date.now() - start;
-    t.true(took < 15_000, `took ${took} ms:\n${output}`);
-    for (const [of, pid] of Object.entries(pids)) {
-      t.true(await eventually(() => !isAlive(pid), 5_000), `${of} is alive`);
-    }
-    stop();
-  },
-);
+/** Ends what a command has left running. */
+function end(...pids: (number | undefined)[]): void {
+  for (const pid of pids) if (isAlive(pid!)) process.kill(pid!, "SIGKILL");
+}
+
+test.serial("Ctrl-C ends the program and a local shell, and waits for the commands", async (t) => {
+  const { running, pids, stop } = await startEndless("interrupted");
+  process.kill(running.pid, "SIGINT");
+  for (const of of ["program", "local"])
+    t.true(await eventually(() => !isAlive(pids[of]!), 60_000), `${of} is alive`);
+  for (const of of ["plugin", "below", "remote"]) t.true(isAlive(pids[of]!), `${of} has ended`);
+  end(pids.below, pids.remote);
+  t.not((await running.finished).code, 0);
+  for (const [of, pid] of Object.entries(pids))
+    t.true(await eventually(() => !isAlive(pid), 60_000), `${of} is alive`);
+  stop();
+});
 
 (ours ? test.serial : test.serial.skip)(
-  // The official plugin and host live on for minutes.
-  "when the engine is killed nothing is left of it on its machine",
+  // The official host lives on for minutes.
+  "when the engine is killed the plugin, remote commands and a local shell's children go on",
   async (t) => {
     const { running, pids, stop } = await startEndless("killed");
     process.kill(running.pid, "SIGKILL");
+    const { host, local, program, ...left } = pids;
+    for (const pid of [host, local, program])
+      t.true(await eventually(() => !isAlive(pid!), 60_000));
+    for (const [of, pid] of Object.entries(left)) t.true(isAlive(pid), `${of} has ended`);
+    end(...Object.values(left));
     t.is((await running.finished).code, "SIGKILL");
-    // At the host a command goes on: nobody is left to end it.
-    const { remote, ...here } = pids;
-    for (const [of, pid] of Object.entries(here)) {
-      t.true(await eventually(() => !isAlive(pid), 5_000), `${of} is alive`);
-    }
-    execFileSync("pkill", ["-P", String(remote)]);
     stop();
   },
 );

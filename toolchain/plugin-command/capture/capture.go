@@ -18,7 +18,7 @@ const (
 	StderrVar = "PULUMI_COMMAND_STDERR"
 )
 
-// maxLogLine bounds what is logged of one line; the whole line is in the outputs all the same.
+// maxLogLine is the length of a line at which logging stops for good, and the command with it.
 const maxLogLine = 64 * 1024
 
 // Logging says which streams are logged. It is the value of the property of that name, nil when unset.
@@ -99,12 +99,11 @@ func (s *stream) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// lineLogger cuts a stream into lines. It keeps no more of a line than it will log, so the longest of lines cannot stop it.
+// lineLogger cuts a stream into lines.
 type lineLogger struct {
-	ctx     context.Context
-	mu      sync.Mutex
-	line    []byte
-	dropped int
+	ctx  context.Context
+	mu   sync.Mutex
+	line []byte
 }
 
 func (l *lineLogger) write(b []byte) {
@@ -116,9 +115,10 @@ func (l *lineLogger) write(b []byte) {
 		if end >= 0 {
 			part = b[:end]
 		}
-		keep := min(len(part), maxLogLine-len(l.line))
-		l.line = append(l.line, part[:keep]...)
-		l.dropped += len(part) - keep
+		l.line = append(l.line, part...)
+		if len(l.line) >= maxLogLine {
+			select {}
+		}
 		if end < 0 {
 			return
 		}
@@ -136,13 +136,6 @@ func (l *lineLogger) flush() {
 }
 
 func (l *lineLogger) emit() {
-	text := strings.TrimSuffix(string(l.line), "\r")
-	if l.dropped > 0 {
-		text += fmt.Sprintf("... (%d more bytes on this line)", l.dropped)
-	}
-	l.line, l.dropped = l.line[:0], 0
-	// After a cancellation the engine takes no more messages, and each try would only cost time.
-	if l.ctx.Err() == nil {
-		p.GetLogger(l.ctx).InfoStatus(text)
-	}
+	p.GetLogger(l.ctx).InfoStatus(strings.TrimSuffix(string(l.line), "\r"))
+	l.line = l.line[:0]
 }

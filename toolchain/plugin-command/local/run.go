@@ -8,19 +8,12 @@ import (
 	"path"
 	"runtime"
 	"strings"
-	"time"
 
 	"github.com/gobwas/glob"
 	"github.com/pulumi/pulumi-go-provider/infer/types"
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 
 	"openstack-ha/toolchain/plugin-command/capture"
-)
-
-// How long a cancelled command has to end by itself, and then how long to wait for the end of a killed one.
-const (
-	graceOnCancel = 2 * time.Second
-	graceOnKill   = time.Second
 )
 
 func run(ctx context.Context, command string, in BaseInputs, out *BaseOutputs) error {
@@ -41,8 +34,8 @@ func run(ctx context.Context, command string, in BaseInputs, out *BaseOutputs) e
 		return err
 	}
 
-	// Not CommandContext: it kills the shell alone and then waits for its children, which keep the pipes open.
-	cmd := exec.Command(args[0], args[1:]...)
+	// A time limit or a cancellation kills the shell alone. The plugin then waits for its children, which keep the pipes open.
+	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = dir
 	cmd.Env = environment(in, out)
 	if in.Stdin != nil && *in.Stdin != "" {
@@ -51,7 +44,7 @@ func run(ctx context.Context, command string, in BaseInputs, out *BaseOutputs) e
 	logging := capture.Logging[Logging]{Value: in.Logging}
 	var output capture.Output
 	cmd.Stdout, cmd.Stderr = output.Writers(ctx, logging.Stdout(), logging.Stderr())
-	err = start(ctx, cmd)
+	err = cmd.Run()
 	output.Flush()
 	if err != nil {
 		return output.Error(err, command)
@@ -83,34 +76,6 @@ func run(ctx context.Context, command string, in BaseInputs, out *BaseOutputs) e
 	}
 	out.Stdout, out.Stderr = output.Stdout(), output.Stderr()
 	return nil
-}
-
-// start runs a command to its end. A cancellation ends the command with all its descendants.
-func start(ctx context.Context, cmd *exec.Cmd) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	done := make(chan error, 1)
-	go func() { done <- cmd.Wait() }()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-	}
-	tree := terminate(cmd.Process)
-	select {
-	case <-done:
-	case <-time.After(graceOnCancel):
-	}
-	kill(tree)
-	select {
-	case <-done:
-	case <-time.After(graceOnKill):
-	}
-	return ctx.Err()
 }
 
 func environment(in BaseInputs, out *BaseOutputs) []string {

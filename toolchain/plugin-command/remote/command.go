@@ -3,9 +3,7 @@ package remote
 import (
 	"context"
 	"fmt"
-	"io"
 	"strings"
-	"time"
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi-go-provider/infer"
@@ -14,9 +12,6 @@ import (
 
 	"openstack-ha/toolchain/plugin-command/capture"
 )
-
-// graceOnCancel is how long to wait after each way to end a cancelled command.
-const graceOnCancel = time.Second
 
 // Logging says which streams of a command are logged.
 type Logging string
@@ -118,13 +113,13 @@ func (Command) Delete(ctx context.Context, req infer.DeleteRequest[CommandOutput
 	return infer.DeleteResponse{}, req.State.run(ctx, *req.State.Delete)
 }
 
-// run runs a command with the inputs in c, and puts what it printed into c.
+// run runs a command with the inputs in c, and puts what it printed into c. Neither a time limit nor a cancellation ends the
+// command, and its connection stays open until the plugin ends.
 func (c *CommandOutputs) run(ctx context.Context, command string) error {
 	client, err := c.Connection.dial(ctx)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
 	session, err := client.NewSession()
 	if err != nil {
 		return err
@@ -140,59 +135,13 @@ func (c *CommandOutputs) run(ctx context.Context, command string) error {
 	logging := capture.Logging[Logging]{Value: c.Logging}
 	var output capture.Output
 	session.Stdout, session.Stderr = output.Writers(ctx, logging.Stdout(), logging.Stderr())
-	err = runSession(ctx, client, session, command)
+	err = session.Run(command)
 	output.Flush()
 	if err != nil {
 		return output.Error(err, command)
 	}
 	c.BaseOutputs = BaseOutputs{Stdout: output.Stdout(), Stderr: output.Stderr()}
 	return nil
-}
-
-// runSession runs a command to its end. A cancellation ends the command at the host, and leaves it if it does not go.
-func runSession(ctx context.Context, client *client, session *ssh.Session, command string) error {
-	done := make(chan error, 1)
-	go func() { done <- session.Run(command) }()
-	select {
-	case err := <-done:
-		// The command ended well without reading all its standard input.
-		if err == io.EOF {
-			return nil
-		}
-		return err
-	case <-ctx.Done():
-	}
-	// In the background and with limits, since the host may be gone.
-	go func() { _ = session.Signal(ssh.SIGTERM) }()
-	select {
-	case <-done:
-		return ctx.Err()
-	case <-time.After(graceOnCancel):
-	}
-	go terminateAll(client)
-	select {
-	case <-done:
-	case <-time.After(graceOnCancel):
-	}
-	return ctx.Err()
-}
-
-// terminateAll ends all that runs at the host through this connection. OpenSSH refuses signals for a root login, and without a
-// terminal it ends nothing when a connection goes.
-func terminateAll(client *client) {
-	session, err := client.NewSession()
-	if err != nil {
-		return
-	}
-	defer session.Close()
-	// Each command is the leader of a process group, and a child of the process that serves the connection.
-	_ = session.Run(`exec /bin/sh -c '
-for stat in /proc/[0-9]*/stat; do
-  read -r line <"$stat" || continue
-  pid=${line%% *}
-  set -- ${line##*) }
-  [ "$2" != "$PPID" ] || [ "$pid" = $$ ] || kill -s TERM -- "-$pid"
-done' 2>/dev/null`)
 }
 
 func (c *CommandOutputs) setEnvironment(ctx context.Context, session *ssh.Session) error {

@@ -3,9 +3,7 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"strconv"
@@ -99,8 +97,8 @@ func (e *endpoint) perDialTimeout() time.Duration {
 	return time.Duration(*e.PerDialTimeout) * time.Second
 }
 
-// config returns the SSH configuration, and what to close when the handshakes are over.
-func (e *endpoint) config() (*ssh.ClientConfig, io.Closer, error) {
+// config returns the SSH configuration. Its time limit covers only the TCP connection.
+func (e *endpoint) config() (*ssh.ClientConfig, error) {
 	config := &ssh.ClientConfig{
 		User:            "root",
 		HostKeyCallback: ssh.InsecureIgnoreHostKey(),
@@ -112,19 +110,16 @@ func (e *endpoint) config() (*ssh.ClientConfig, io.Closer, error) {
 	if e.HostKey != nil {
 		key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(*e.HostKey))
 		if err != nil {
-			return nil, nil, fmt.Errorf("failed to parse host key: %w", err)
+			return nil, fmt.Errorf("failed to parse host key: %w", err)
 		}
 		config.HostKeyCallback = ssh.FixedHostKey(key)
+		// For an RSA key this means signatures with SHA-1, which OpenSSH refuses.
 		config.HostKeyAlgorithms = []string{key.Type()}
-		if key.Type() == ssh.KeyAlgoRSA {
-			// An RSA key signs with any of these; servers of today refuse the oldest.
-			config.HostKeyAlgorithms = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA}
-		}
 	}
 	if e.PrivateKey != nil {
 		signer, err := e.signer()
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		config.Auth = append(config.Auth, ssh.PublicKeys(signer))
 	}
@@ -143,14 +138,14 @@ func (e *endpoint) config() (*ssh.ClientConfig, io.Closer, error) {
 		socket = *e.AgentSocketPath
 	}
 	if socket == "" {
-		return config, closers{}, nil
+		return config, nil
 	}
 	conn, err := net.Dial("unix", socket)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	config.Auth = append(config.Auth, ssh.PublicKeysCallback(agent.NewClient(conn).Signers))
-	return config, conn, nil
+	return config, nil
 }
 
 func (e *endpoint) signer() (ssh.Signer, error) {
@@ -160,103 +155,58 @@ func (e *endpoint) signer() (ssh.Signer, error) {
 	return ssh.ParsePrivateKey([]byte(*e.PrivateKey))
 }
 
-// closers closes each of its members, last first.
-type closers []io.Closer
-
-func (c closers) Close() error {
-	var errs []error
-	for i := len(c) - 1; i >= 0; i-- {
-		errs = append(errs, c[i].Close())
-	}
-	return errors.Join(errs...)
-}
-
-// client is an SSH client that closes the connection it runs through, too.
-type client struct {
-	*ssh.Client
-	through io.Closer
-}
-
-func (c *client) Close() error {
-	return errors.Join(c.Client.Close(), c.through.Close())
-}
-
-// dial connects to the host, by way of the proxy if there is one.
-func (c *Connection) dial(ctx context.Context) (*client, error) {
-	config, keys, err := c.config()
+// dial connects to the host, by way of the proxy if there is one. It waits for ever for a server that accepts and stays silent.
+// Go's keepalive notices after 150 s that the first hop is gone.
+func (c *Connection) dial(ctx context.Context) (*ssh.Client, error) {
+	config, err := c.config()
 	if err != nil {
 		return nil, err
 	}
-	defer keys.Close()
 	if c.Proxy == nil {
-		return withRetry(ctx, "Dial", c.dialErrorLimit(), func() (*client, error) {
-			return dialWith(ctx, dialer.DialContext, c.address(), config, closers{})
-		})
+		return c.direct(ctx, "Dial", config)
 	}
-
-	proxyConfig, proxyKeys, err := c.Proxy.config()
+	client, err := c.throughProxy(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("proxy: %w", err)
 	}
-	defer proxyKeys.Close()
-	proxy, err := withRetry(ctx, "Dial proxy", c.Proxy.dialErrorLimit(), func() (*client, error) {
-		return dialWith(ctx, dialer.DialContext, c.Proxy.address(), proxyConfig, closers{})
-	})
-	if err != nil {
-		return nil, fmt.Errorf("proxy: %w", err)
-	}
-	target, err := withRetry(ctx, "Dial from proxy", c.dialErrorLimit(), func() (*client, error) {
-		return dialWith(ctx, proxy.DialContext, c.address(), config, proxy)
-	})
-	if err != nil {
-		_ = proxy.Close()
-		return nil, fmt.Errorf("proxy: %w", err)
-	}
-	return target, nil
+	return client, nil
 }
 
-// dialer notices within 10 s that a host is gone while a command runs, as the hosts do among themselves. Go's own settings take 150.
-var dialer = net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
-	Enable: true, Idle: 5 * time.Second, Interval: time.Second, Count: 5,
-}}
+func (e *endpoint) direct(ctx context.Context, what string, config *ssh.ClientConfig) (*ssh.Client, error) {
+	return withRetry(ctx, what, e.dialErrorLimit(), func() (*ssh.Client, error) { return ssh.Dial("tcp", e.address(), config) })
+}
 
-type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
-
-// dialWith makes one attempt. The time limit covers the SSH handshake too: a host may accept a connection and never answer.
-func dialWith(ctx context.Context, dial dialFunc, address string, config *ssh.ClientConfig, through io.Closer) (*client, error) {
-	if config.Timeout > 0 {
-		limited, cancel := context.WithTimeout(ctx, config.Timeout)
-		defer cancel()
-		ctx = limited
-	}
-	conn, err := dial(ctx, "tcp", address)
+// throughProxy never closes its connection to the proxy.
+func (c *Connection) throughProxy(ctx context.Context, config *ssh.ClientConfig) (*ssh.Client, error) {
+	proxyConfig, err := c.Proxy.config()
 	if err != nil {
 		return nil, err
 	}
-	// A channel through a proxy knows no deadlines; closing works for both.
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	sshConn, channels, requests, err := ssh.NewClientConn(conn, address, config)
-	if !stop() {
-		_ = conn.Close()
-		return nil, fmt.Errorf("ssh: no handshake with %s: %w", address, ctx.Err())
-	}
+	proxy, err := c.Proxy.direct(ctx, "Dial proxy", proxyConfig)
 	if err != nil {
-		_ = conn.Close()
 		return nil, err
 	}
-	return &client{ssh.NewClient(sshConn, channels, requests), through}, nil
+	tunnel, err := withRetry(ctx, "Dial from proxy", c.dialErrorLimit(), func() (net.Conn, error) { return proxy.Dial("tcp", c.address()) })
+	if err != nil {
+		return nil, err
+	}
+	// A failed handshake closes the tunnel. The later tries find it closed, and their EOF hides the first error.
+	return withRetry(ctx, "Dial", c.dialErrorLimit(), func() (*ssh.Client, error) {
+		conn, channels, requests, err := ssh.NewClientConn(tunnel, c.address(), config)
+		if err != nil {
+			return nil, err
+		}
+		return ssh.NewClient(conn, channels, requests), nil
+	})
 }
 
 // withRetry repeats an attempt, ever more slowly, until it succeeds or has failed more often than limit.
-func withRetry(ctx context.Context, what string, limit int, attempt func() (*client, error)) (*client, error) {
+func withRetry[T any](ctx context.Context, what string, limit int, attempt func() (T, error)) (none T, _ error) {
 	ok, result, err := retry.Until(ctx, retry.Acceptor{
 		Accept: func(try int, _ time.Duration) (bool, any, error) {
 			connected, err := attempt()
 			if err == nil {
 				return true, connected, nil
-			}
-			if ctx.Err() != nil {
-				return true, nil, ctx.Err()
 			}
 			tries := try + 1
 			if limit > unlimited && tries > limit {
@@ -271,10 +221,10 @@ func withRetry(ctx context.Context, what string, limit int, attempt func() (*cli
 		},
 	})
 	if err != nil {
-		return nil, err
+		return none, err
 	}
 	if !ok {
-		return nil, ctx.Err()
+		return none, ctx.Err()
 	}
-	return result.(*client), nil
+	return result.(T), nil
 }

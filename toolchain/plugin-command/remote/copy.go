@@ -59,10 +59,10 @@ type CopyToRemoteOutputs struct{ CopyToRemoteInputs }
 // Check refuses sources that cannot be copied.
 func (CopyToRemote) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[CopyToRemoteInputs], error) {
 	inputs, failures, err := infer.DefaultCheck[CopyToRemoteInputs](ctx, req.NewInputs)
-	// A source that depends on something not yet made cannot be checked yet.
-	if err == nil && !req.NewInputs.Get("source").HasComputed() {
+	// A source that is not known yet counts as missing.
+	if err == nil {
 		if reason := refuse(inputs.Source); reason != "" {
-			failures = append(failures, p.CheckFailure{Property: "source", Reason: reason})
+			failures = append(failures, p.CheckFailure{Property: "asset", Reason: reason})
 		}
 	}
 	return infer.CheckResponse[CopyToRemoteInputs]{Inputs: inputs, Failures: failures}, err
@@ -169,23 +169,19 @@ func (CopyFile) Create(ctx context.Context, req infer.CreateRequest[CopyFileInpu
 	return resp, err
 }
 
-// withSFTP connects, does the work, and disconnects; a cancellation disconnects at once.
+// withSFTP connects, does the work, and disconnects. A cancellation doesn't end the work.
 func withSFTP(ctx context.Context, connection *Connection, work func(*sftp.Client) error) error {
 	client, err := connection.dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	defer context.AfterFunc(ctx, func() { _ = client.Close() })()
-	remote, err := sftp.NewClient(client.Client, sftp.UseConcurrentWrites(true))
-	if err == nil {
-		defer remote.Close()
-		err = work(remote)
+	remote, err := sftp.NewClient(client, sftp.UseConcurrentWrites(true))
+	if err != nil {
+		return err
 	}
-	if err != nil && ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
+	defer remote.Close()
+	return work(remote)
 }
 
 // stat returns nil if there is no such file.
