@@ -2,6 +2,9 @@ import { createRequire } from "node:module";
 import { Argument, Command, Help, InvalidArgumentError, Option } from "commander";
 import type * as environment from "./project/environment";
 import type * as inCode from "./project/in-code";
+import type * as name from "./project/name";
+import type * as recovery from "./project/recovery";
+import type * as stackFile from "./project/stack-file";
 
 /**
  * All commands, for `./cloud --help` and docs/commands.md. This file loads nothing heavy: what a command does is in a file of its
@@ -20,8 +23,28 @@ export function forThisStack(message: string, stack = process.env.STACK ?? "dev"
   const groups = program.commands.filter(({ commands }) => commands.length > 0);
   const names = groups.map((each) => each.name()).join("|");
   const suggested = `\\./cloud ((${names}) [\\w-]+(?!-)|(?!(${names})\\b)\\w+)\\b(?![^;\`\\n]* -s )`;
-  return message.replace(new RegExp(suggested, "g"), `$& -s ${stack}`);
+  return message
+    .replace(/ -s ([\w.-]*\w)(?![\w/])/g, (flag, short: string) =>
+      stack.endsWith(`/${short}`) ? ` -s ${stack}` : flag,
+    )
+    .replace(new RegExp(suggested, "g"), `$& -s ${stack}`);
 }
+
+/** Commands that need no seed, or look for a lost one themselves. */
+const WITHOUT_SEED = [
+  "bake",
+  "config",
+  "env",
+  "explain",
+  "init",
+  "lab",
+  "preview",
+  "run",
+  "secret",
+  "ssh",
+];
+/** Commands that change the stack's file or its state anyway, so they write a lost seed back. */
+const WRITING = /^(up|destroy|update|restore|certificate renew|host (?!reboot))/;
 
 /** What a file of a command exports. It may return an exit code. */
 type Run = (
@@ -54,13 +77,22 @@ function command(usage: string, summary: string, parent = program): Command {
     .addOption(new Option("-s, --stack <name>", "the cloud").env("STACK").default("dev"))
     .action(async () => {
       const load = createRequire(__filename);
-      const { stack, ...options } = made.opts<{ stack: string }>();
+      const { stack: given, ...options } = made.opts<{ stack: string; compare?: boolean }>();
       const { enter } = load("./project/environment") as typeof environment;
+      const { shortStack } = load("./project/name") as typeof name;
+      // `init` names the project itself.
+      const stack = file === "init" ? given : shortStack(given);
+      if (file !== "init") process.env.STACK = given;
       // `run` has to work while the program is broken.
       if (!["init", "run"].includes(file))
         await (load("./project/in-code") as typeof inCode).readArguments(stack);
       // Most of `config` works without Pulumi.
       if (file !== "config" && !(await enter(stack, file))) return;
+      const { openStackFile } = load("./project/stack-file") as typeof stackFile;
+      if (!WITHOUT_SEED.includes(file) && !openStackFile(stack).options.seed) {
+        const { recoverLostSeed } = load("./project/recovery") as typeof recovery;
+        await recoverLostSeed(stack, WRITING.test([file, ...verb].join(" ")) && !options.compare);
+      }
       const { run } = load(`./commands/${file}`) as { readonly run: Run };
       const args = [...verb, ...(made.processedArgs as unknown[])];
       process.exitCode = Number((await run(stack, options, ...args)) ?? 0);
@@ -86,6 +118,7 @@ program.commandsGroup("Deploy:");
 command("up", "deploy the cloud, or apply what changed in its configuration")
   .argument(...FLAGS)
   .option(...YES)
+  .option("--create-stack", "create the stack although its file has a seed already; --yes does not")
   .option(...SKIP_POLICIES)
   .option("--skip-precheck", "do not check existing servers first")
   .option("--skip-first-server", "do not test a new lab or host by booting two servers");
@@ -236,13 +269,11 @@ command("restore [backup]", "reinstall all controllers from a backup, by default
   )
   .option(...FROM)
   .option(...YES);
-command(
-  "rotate",
-  "move the cloud to a new seed, or go on with that",
-  group("secret", "replace passwords and keys"),
-)
+const secret = group("secret", "replace or recover passwords and keys");
+command("rotate", "move the cloud to a new seed, or go on with that", secret)
   .requiredOption("--all", "all that come from the seed; for a single one, raise secretVersions")
   .option(...YES);
+command("recover", "write the deployed cloud's seed from the state into the stack file", secret);
 const host = group("host", "drain, activate, reboot or replace a host");
 command(
   "drain <name>",

@@ -2,7 +2,6 @@ import { Repository } from "../../components/access/repository";
 import { HostError, needHostFiles, onHost } from "../../components/access/ssh";
 import { type Cloud, hostsWith, presentHosts } from "../../components/config";
 import { jobUnit } from "../../components/core/jobs";
-import { readState } from "../../components/core/state";
 import { columns } from "../../components/core/text";
 import { askAny, knownHosts } from "../../components/guards/host-life";
 import { backUpState } from "../../components/guards/state-backup";
@@ -11,7 +10,7 @@ import { CONTROL_PLANE, STATE } from "../../components/operations/backup/reposit
 import { plainPublicKey, plainSecret } from "../../components/secrets";
 import { Problem } from "../program";
 import { stackCloud } from "../project/stack";
-import { ensureSeed, ensureStack, stackSecrets } from "../project/state";
+import { checkedSecrets, ensureSeed, findState, stackSecrets, viewState } from "../project/state";
 import { announce } from "../terminal";
 
 interface Options {
@@ -29,8 +28,9 @@ export async function run(
   const cloud = stackCloud(stack);
   announce(cloud);
   if (password || publicKey) {
-    ensureSeed(stack, knownHosts(ensureStack(stack).resources));
-    const secrets = stackSecrets(stack);
+    const state = viewState(stack);
+    ensureSeed(stack, state);
+    const secrets = checkedSecrets(stack, state);
     console.log(
       password
         ? plainSecret(cloud, secrets, "backup")
@@ -43,7 +43,7 @@ export async function run(
   needHostFiles(stack);
   await runJob(cloud, check ? "check" : "backup");
   // An empty one must not become the newest.
-  const hasState = !check && knownHosts(readState(stack).resources).length > 0;
+  const hasState = !check && knownHosts(findState(stack)?.resources ?? []).length > 0;
   if (hasState) await backUpState(cloud);
   console.log(
     check

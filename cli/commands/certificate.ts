@@ -17,7 +17,7 @@ import { openStack } from "../project/engine";
 import { ROOT } from "../../components/core/paths";
 import { writeOption } from "../project/stack-edit";
 import { writeProjectFile } from "../project/stack-write";
-import { stackSecrets, ensureSeed } from "../project/state";
+import { checkedSecrets, ensureSeed } from "../project/state";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
 const DAYS = "825";
@@ -40,18 +40,18 @@ export async function run(
       `expected a file in the project's folder, where tls.certificate can name it, got ${file}`,
     );
   }
-  const { known } = await openStack(stack);
-  ensureSeed(stack, known);
-  if (verb === "renew") return renew(stackCloud(stack), force);
+  const state = await openStack(stack);
+  ensureSeed(stack, state);
+  const secrets = checkedSecrets(stack, state);
+  if (verb === "renew") return renew(stackCloud(stack), secrets, force);
   const { cloud, name } = cloudBeforeTls(stack);
   if (verb === "authority") {
-    const secrets = stackSecrets(stack);
     process.stdout.write(
       csr ? authorityRequest(cloud, secrets) : plainAuthorities(cloud, secrets, "controllers"),
     );
     return;
   }
-  const key = certificateKey(cloud, stackSecrets(stack))!;
+  const key = certificateKey(cloud, secrets)!;
   const alternatives = (names ?? [name]).map((each) => `${isIPv4(each) ? "IP" : "DNS"}:${each}`);
   const subject = [
     ...["-subj", `/CN=${names?.[0] ?? name}`],
@@ -68,7 +68,7 @@ export async function run(
   fs.renameSync(`${target}.new`, target);
   console.log(`wrote ${file}. To use it:`);
   for (const option of ["certificate", "authority"])
-    console.log(`  ./cloud config set tls.${option} ${file} -s ${stack}`);
+    console.log(forThisStack(`  ./cloud config set tls.${option} ${file} -s ${stack}`));
 }
 
 function authorityRequest(cloud: Cloud, secrets: StackSecrets): string {
@@ -84,7 +84,7 @@ function authorityRequest(cloud: Cloud, secrets: StackSecrets): string {
 }
 
 /** Changes the stack's files, and no host. */
-async function renew(cloud: Cloud, force: boolean): Promise<void> {
+async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promise<void> {
   const { security, stack, tls } = cloud;
   const done: string[] = [];
   if (
@@ -96,7 +96,7 @@ async function renew(cloud: Cloud, force: boolean): Promise<void> {
     done.push(`The hosts' certificates last until ${renewedUntil()}.`);
   }
   if (tls?.acme) {
-    const [present, secrets] = [new X509Certificate(tls.certificate), stackSecrets(stack)];
+    const present = new X509Certificate(tls.certificate);
     const key = certificateKey(cloud, secrets)!;
     const isStandIn =
       present.issuer === present.subject || !present.checkPrivateKey(createPrivateKey(key));

@@ -6,9 +6,10 @@ import { checked } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
 import { FOUND_PROBLEM } from "../program";
 import { enter } from "../project/environment";
+import { recoverLostSeed } from "../project/recovery";
 import { stackSource } from "../project/stack";
 import { keyFor } from "../project/stack-write";
-import { ensureStack } from "../project/state";
+import { ensureStack, viewState } from "../project/state";
 import { openStackFile } from "../project/stack-file";
 import { showPulumi } from "../../components/core/pulumi";
 
@@ -27,12 +28,13 @@ export async function run(
   name?: string,
   value?: string,
 ): Promise<number> {
-  process.env.STACK = stack;
   if (verb === "check") return check(stack, options);
   const option = name === undefined ? undefined : optionPath(stack, name);
   const block = String(option?.[0]);
   const needsPulumi = !option || verb === "get" || (verb === "set" && isSecretOption(block));
   if (needsPulumi && !(await enter(stack, "config"))) return Number(process.exitCode);
+  // `get` shows the file as it is, and a seed that is set needs no other.
+  if (needsPulumi && verb !== "get" && block !== "seed") await recoverLostSeed(stack, true);
   if (!option || verb === "get") {
     const key = option
       ? keyFor(openStackFile(stack), block) + formatPath(option).slice(block.length)
@@ -72,7 +74,8 @@ function byPulumi(
   value?: string,
 ): Promise<number> {
   // The first command on a new stack can be this one.
-  ensureStack(stack);
+  if (verb === "get") viewState(stack);
+  else ensureStack(stack);
   const flags = ["--stack", stack, ...(json ? ["--json"] : []), ...(secret ? ["--secret"] : [])];
   // Pulumi takes whole numbers for numbers, and decimals for text.
   if (!secret && /^-?\d+\.\d+$/.test(value ?? "")) flags.push("--type", "float");

@@ -3,6 +3,7 @@ import { OpenStack } from "../../components/access/openstack";
 import { reboot } from "../../components/guards/reboot";
 import { stackOutputs } from "../project/state";
 import { diskReplacement } from "../operations/replace-disk";
+import { forThisStack } from "../program";
 import { stackCloud } from "../project/stack";
 import { announce, knownHost } from "../terminal";
 import { run as preview } from "./preview";
@@ -46,6 +47,6 @@ async function edit(stack: string, verb: Verb, name: string, [old, next]: Disks)
     writeProjectFile(file, before);
     throw error;
   });
-  console.log(`To apply this: ./cloud up -s ${stack}`);
+  console.log(forThisStack(`To apply this: ./cloud up -s ${stack}`));
   return status;
 }

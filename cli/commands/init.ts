@@ -4,6 +4,7 @@ import { NAMESPACE, PACKAGE } from "../../components/core/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { projectFiles, type Site } from "../operations/site";
 import { useToolchain } from "../project/environment";
+import { shortStack } from "../project/name";
 import { createSeed } from "../project/state";
 import { describeSite, type Sources } from "../operations/discover";
 
@@ -19,17 +20,13 @@ const IGNORED = ["node_modules/", ".cloud/"];
 
 /** Writes a project into the working directory, and creates its first stack. If that fails, it leaves no file. */
 export async function run(
-  stack: string,
+  fullName: string,
   { backend, keystoneOnly = false, oneHost = false, name, secretsProvider, ...sources }: Options,
 ): Promise<void> {
   const folder = process.cwd();
-  const site = {
-    backend,
-    keystoneOnly,
-    oneHost,
-    stack,
-    name: name ?? path.basename(folder).replace(/[^\w.-]+/g, "-"),
-  };
+  const project = name ?? path.basename(folder).replace(/[^\w.-]+/g, "-");
+  const stack = shortStack(fullName, () => project);
+  const site = { backend, keystoneOnly, oneHost, stack, name: project };
   checkNames(site);
   checkFolder(Object.keys(projectFiles(site)));
   const describes = sources.discover ?? sources.fromKolla;
@@ -47,10 +44,12 @@ export async function run(
       made.push(fs.mkdirSync(path.dirname(file), { recursive: true }) ?? file);
       fs.writeFileSync(file, text, { mode: text.startsWith("#!") ? 0o755 : 0o644 });
     }
+    // A project in a folder above may have named a backend until now.
+    useToolchain(backend, { creates: true, folder });
     const provider = secretsProvider === undefined ? [] : ["--secrets-provider", secretsProvider];
     // It is the project's only stack, so plain pulumi may as well have it selected.
-    pulumi(["stack", "init", stack, ...provider], "", { folder });
-    createSeed(stack, { folder });
+    pulumi(["stack", "init", fullName, ...provider], "", { folder });
+    createSeed(fullName, { folder });
   } catch (error) {
     for (const each of made) fs.rmSync(each, { recursive: true, force: true });
     if (!(error as Error).message.includes("already exists")) throw error;
@@ -62,7 +61,9 @@ export async function run(
   ignoreInGit();
   console.log(`wrote ${[...files.map(([file]) => file), ".gitignore"].join(", ")}\n`);
   if (found) console.log(found.report);
-  console.log(nextSteps(site, secretsProvider === undefined, found !== undefined).join("\n"));
+  console.log(
+    nextSteps(site, fullName, secretsProvider === undefined, found !== undefined).join("\n"),
+  );
 }
 
 function checkNames({ name, stack }: Site): void {
@@ -102,6 +103,7 @@ function ignoreInGit(): void {
 
 function nextSteps(
   { backend, keystoneOnly, stack }: Site,
+  fullName: string,
   hasPassphrase: boolean,
   isFound: boolean,
 ): string[] {
@@ -116,7 +118,7 @@ function nextSteps(
     `Pulumi.${stack}.yaml has the encrypted seed of all passwords.${hasPassphrase ? ` Back up its passphrase${file ? `: ${file}` : "."}` : ""}`,
     "",
     first,
-    ...(stack === "dev" ? [] : [`  export STACK=${stack}`]),
+    ...(fullName === "dev" ? [] : [`  export STACK=${fullName}`]),
     ...(isFound
       ? [
           "  ./cloud config set secrets.pacemaker-bmc --secret    # the BMCs' password",

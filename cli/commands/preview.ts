@@ -3,6 +3,7 @@ import { plural } from "../../components/core/text";
 import { announce } from "../terminal";
 import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";
+import { recoverLostSeed } from "../project/recovery";
 import { stackCloud } from "../project/stack";
 import { skipping } from "../../components/guards/skip";
 import { checkCertificate } from "../project/state";
@@ -28,11 +29,12 @@ export async function run(
       throw new Error(
         "a report takes no flags for pulumi. Fix: leave them out, or save a plan for --plan",
       );
+    if (reported.base === undefined && reported.plan === undefined) await open(name);
     await writeReport(name, reported);
     return 0;
   }
   const cloud = stackCloud(name);
-  await openStack(name);
+  await open(name);
   checkCertificate(cloud);
   announce(cloud);
   const hosts = cloud.hosts.map((host) => host.name);
@@ -55,4 +57,9 @@ export async function run(
   console.log(diff ? stdout : changeLines(progress.changes, hosts).join("\n"));
   console.log(plural(progress.changes.size, "change"));
   return 0;
+}
+
+async function open(stack: string): Promise<void> {
+  await recoverLostSeed(stack, false);
+  await openStack(stack);
 }

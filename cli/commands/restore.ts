@@ -12,10 +12,12 @@ import { CONTROL_PLANE, STATE } from "../../components/operations/backup/reposit
 import { losesAllMonitors } from "../../components/operations/restore/restore";
 import { differenceLines, inventory } from "../operations/younger";
 import { COULD_NOT_RUN } from "../program";
+import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
 import { type Edit, planEdit, planHostEdit } from "../project/stack-edit";
 import { writeProjectFile } from "../project/stack-write";
-import { ensureStack, stackOutputs, stackSecrets } from "../project/state";
+import { endStandIns } from "../project/stand-in";
+import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
 import { announce, ask } from "../terminal";
 import { needBackups } from "./backup";
 import { run as up } from "./up";
@@ -36,7 +38,7 @@ export async function run(
   announce(cloud);
   if (compare) return printDifferences(cloud);
   needBackups(cloud);
-  const { resources } = ensureStack(stack);
+  const resources = findState(stack)?.resources ?? [];
   const repository = new Repository(cloud, stackSecrets(stack), from);
   if (state && resources.length > 0)
     throw new Error(
@@ -88,8 +90,11 @@ export async function run(
 async function restoreState(stack: string, repository: Repository, name?: string): Promise<number> {
   const { id, time } = await repository.find(STATE, name);
   const { state } = JSON.parse(await repository.read(id, STATE, true)) as SavedState;
+  endStandIns();
+  // `--state` asks for just that, and the stack never stays empty.
+  if (!findState(stack)) createStack(stack);
   pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
-  console.log(`The stack has its state of ${time} again.`);
+  console.log(`The stack has its state of ${time} again, in ${backendName()}.`);
   return 0;
 }
 

@@ -1,7 +1,8 @@
 import type { Cloud } from "../../components/config";
 import { Journal } from "../../components/core/journal";
-import { readState } from "../../components/core/state";
+import type { State } from "../../components/core/state";
 import { deployedSecurity } from "../../components/guards/security";
+import { hasCloud } from "../../components/guards/seed";
 import { ROTATION_STEPS } from "../../components/security/stages";
 import {
   checkRotation,
@@ -12,16 +13,31 @@ import {
 import { addNextSeed, forgetNextSeed, promoteSeed } from "../operations/rotation/seeds";
 import { moveServers, staleServers } from "../operations/rotation/servers";
 import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
-import { openStack } from "../project/engine";
+import { unlock } from "../project/backend";
+import { recoverLostSeed, recoverSeed } from "../project/recovery";
 import { editableStack, stackCloud } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
-import { stackSecrets } from "../project/state";
+import { checkedSecrets, findState, noCloud, stackSecrets } from "../project/state";
 import { ask } from "../terminal";
 import { run as up } from "./up";
 
+export async function run(
+  stack: string,
+  { yes }: { readonly yes?: boolean },
+  verb: "recover" | "rotate",
+): Promise<number> {
+  await unlock(stack);
+  const state = findState(stack);
+  if (!state || !hasCloud(state)) throw noCloud(stack);
+  if (verb === "rotate") return rotate(stack, state, yes);
+  console.log(recoverSeed(stack));
+  return 0;
+}
+
 /** Three updates. The stack file says which one is due, so the same command goes on after an interruption. */
-export async function run(stack: string, { yes }: { readonly yes?: boolean }): Promise<number> {
+async function rotate(stack: string, state: State, yes?: boolean): Promise<number> {
   editableStack(stack, "security");
+  await recoverLostSeed(stack, true);
   const agrees = async (question: string): Promise<boolean> =>
     yes === true || ask(`${question} [y/N]`, /^y(es)?$/i);
   const step = (): Cloud["security"]["rotation"] => stackCloud(stack).security.rotation;
@@ -29,12 +45,10 @@ export async function run(stack: string, { yes }: { readonly yes?: boolean }): P
     console.log(`\nNew seed: ${ROTATION_STEPS[step() ?? "done"]}.`);
     await up(stack, { skipFirstServer: true, yes: true }, ["--skip-preview"]);
   };
-  await openStack(stack);
-  const state = readState(stack);
   const isResumed =
     deployedSecurity(state)?.rotation === "offered" && new Journal(state).lastFinished;
 
-  if (!step() && stackSecrets(stack).nextSeed === undefined) {
+  if (!step() && checkedSecrets(stack, state).nextSeed === undefined) {
     await checkRotation(stackCloud(stack));
     console.log(warningOf(stackCloud(stack)));
     if (!(await agrees(`Replace all secrets of ${stack}?`))) return COULD_NOT_RUN;

@@ -1,19 +1,32 @@
 import { PARALLEL } from "../../components/core/pulumi";
 import { isOfCloud, nameOf } from "../../components/core/state";
 import { plural } from "../../components/core/text";
+import { knownHosts } from "../../components/guards/host-life";
+import { hasCloud } from "../../components/guards/seed";
 import { skipping } from "../../components/guards/skip";
 import { backUpState } from "../../components/guards/state-backup";
 import { hasCompute } from "../../components/services";
 import { secureNewCloud } from "../operations/renewal";
 import { COULD_NOT_RUN } from "../program";
 import { changeLines, Progress } from "../progress";
-import { forgetPending, openStack, operate } from "../project/engine";
+import { unlock } from "../project/backend";
+import { forgetPending, operate } from "../project/engine";
 import { stackCloud } from "../project/stack";
-import { ensureSeed, checkCertificate } from "../project/state";
+import { endStandIns } from "../project/stand-in";
+import {
+  checkCertificate,
+  checkedSecrets,
+  createStack,
+  ensureSeed,
+  findState,
+  hasSeed,
+  missingStack,
+} from "../project/state";
 import { announce, ask } from "../terminal";
 
 interface Options {
   readonly yes?: boolean;
+  readonly createStack?: boolean;
   readonly skipPolicies?: boolean;
   readonly skipPrecheck?: boolean;
   readonly skipFirstServer?: boolean;
@@ -26,10 +39,22 @@ export async function run(
   flags: readonly string[] = [],
 ): Promise<number> {
   const cloud = stackCloud(name);
-  const { known, pending, resources } = await openStack(name);
+  endStandIns();
+  await unlock(name);
+  const found = findState(name);
+  if (!found) {
+    if (hasSeed(name) && !options.createStack && !(await agreesToCreate(name)))
+      return COULD_NOT_RUN;
+    createStack(name);
+  }
+  const state = found ?? { pending: [], resources: [] };
+  const { pending, resources } = state;
+  const known = knownHosts(resources);
+  // The program refuses too, but another seed would first show as a certificate that doesn't fit.
+  if (hasCloud(state)) checkedSecrets(name, state);
   checkCertificate(cloud);
   announce(cloud);
-  ensureSeed(name, known);
+  if (!hasCloud(state)) ensureSeed(name, state);
   // Existing servers may still have the cloud of a state that was forgotten.
   if (known.length === 0 && cloud.backend !== "inventory") secureNewCloud(name);
   for (const { resource } of pending.filter(
@@ -95,4 +120,13 @@ export async function run(
     progress.creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
   progress.print(`\nThe cloud ${name} is ready.${next}`);
   return 0;
+}
+
+/** With an empty state, `up` would deploy over a running cloud without its guards. So `--yes` is no answer. */
+function agreesToCreate(stack: string): Promise<boolean> {
+  if (process.stdin.isTTY)
+    return ask(`${missingStack(stack)}\nCreate the stack, for a new cloud? [y/N]`, /^y(es)?$/i);
+  throw new Error(
+    `${missingStack(stack)}\nNothing was changed. Fix: for a new cloud, run ./cloud up --create-stack`,
+  );
 }

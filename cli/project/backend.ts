@@ -3,22 +3,88 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { pulumi } from "../../components/core/pulumi";
+import { ROOT } from "../../components/core/paths";
+import { NO_STACK, ownBackend, ownFolder, pulumi, qualified } from "../../components/core/pulumi";
+import { endOrphans } from "../../components/guards/orphans";
 import { projectName } from "./name";
 
-/** What a killed pulumi leaves in a file backend. Pulumi meets it before it runs the program, so the program can't clear it. */
+/** Where Pulumi keeps the state, and what a killed pulumi leaves there. Pulumi meets that before it runs the program. */
 
-/** Frees a stack of the lock of a pulumi that was killed on this machine. */
+/** By Pulumi.yaml or a login. */
+let chosen: string | undefined;
+
+function backendUrl(): string {
+  const { PULUMI_BACKEND_URL: named = "" } = process.env;
+  return named || (chosen ??= (JSON.parse(pulumi(["whoami", "--json"])) as { url: string }).url);
+}
+
+/** For messages: without a password or parameters. */
+export function backendName(): string {
+  return backendUrl().replace(/\/\/[^/]*@|\?.*/g, (part) => (part.startsWith("?") ? "" : "//"));
+}
+
+/**
+ * A cloud in the default folder stays there until Pulumi's own backend has it. Earlier versions put it there although Pulumi.yaml named
+ * a backend, and a person can log in later.
+ */
+export function followOwnState(stack: string): void {
+  if (process.env.PULUMI_BACKEND_URL || qualified(stack) !== stack) return;
+  const file = path.join(ownFolder(), "backend/.pulumi/stacks", projectName(), `${stack}.json`);
+  if (!fs.existsSync(file) || !hasResources(stack, { PULUMI_BACKEND_URL: ownBackend() })) return;
+  const has = `warning: the state of ${stack} is in ${ownBackend()}`;
+  const guide = "(docs/state.md#move-the-state)";
+  try {
+    if (backendPath("stacks", projectName(), `${stack}.json`) === file) return;
+    if (hasResources(stack)) {
+      console.error(
+        `${has}, and also in ${backendName()}, which Pulumi and this command use. Fix: remove the one that is out of date ${guide}`,
+      );
+      return;
+    }
+  } catch (error) {
+    // `./cloud pulumi login` has to work.
+    console.error(
+      `${has}, but Pulumi uses another backend: ${(error as Error).message}. Fix: for that folder, export PULUMI_BACKEND_URL=${ownBackend()}`,
+    );
+    return;
+  }
+  console.error(
+    `${has}, so this command uses it. Plain pulumi looks in ${backendName()}, which has none. Fix: move it there ${guide}`,
+  );
+  process.env.PULUMI_BACKEND_URL = ownBackend();
+}
+
+function hasResources(stack: string, env: NodeJS.ProcessEnv = {}): boolean {
+  try {
+    const { deployment } = JSON.parse(
+      pulumi(["stack", "export", "--stack", stack], "", { env }),
+    ) as {
+      deployment: { resources?: unknown[] } | null;
+    };
+    // A preview or a refused update can leave the stack's own resource.
+    return (deployment?.resources ?? []).length > 1;
+  } catch (error) {
+    if ((error as Error).message.includes(NO_STACK)) return false;
+    throw error;
+  }
+}
+
+/** Frees a stack of the processes and the lock of a pulumi that was killed on this machine. */
 export async function unlock(stack: string): Promise<void> {
-  if (!(await wasKilled(stack))) return;
+  const isLocked = await wasKilled(stack);
+  const ended = await endOrphans();
+  if (ended) console.error(ended);
+  if (!isLocked) return;
   restoreState(stack);
   pulumi(["cancel", "--yes", "--stack", stack]);
 }
 
 /** Where a file backend keeps a thing of this project; undefined where the backend is another. */
 function backendPath(...parts: readonly string[]): string | undefined {
-  const [, folder] = /^file:\/\/(.*)/.exec(process.env.PULUMI_BACKEND_URL ?? "") ?? [];
-  return folder && path.join(folder, ".pulumi", ...parts);
+  const [, folder] = /^file:\/\/([^?]*)/.exec(backendUrl()) ?? [];
+  if (folder === undefined) return undefined;
+  const expanded = folder.replace(/^~/, () => os.userInfo().homedir);
+  return path.resolve(ROOT, expanded, ".pulumi", ...parts);
 }
 
 /** Whether there are locks that were taken on this machine, and none of the processes that took them lives. */

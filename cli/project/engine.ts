@@ -4,23 +4,23 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import type { EngineEvent } from "@pulumi/pulumi/automation";
-import { pulumi, runPulumi } from "../../components/core/pulumi";
+import { pulumi, runPulumi, withFix } from "../../components/core/pulumi";
 import type { State } from "../../components/core/state";
 import { type KnownHost, knownHosts } from "../../components/guards/host-life";
 import { interrupted, isRefusal } from "../../components/guards/messages";
 import { Problem } from "../program";
 import type { Progress } from "../progress";
 import { unlock } from "./backend";
-import { ensureStack } from "./state";
+import { viewState } from "./state";
 
 /** Pulumi's engine on a stack, with the progress view. */
 
-/** What a stack's last update left. Creates the stack on its first use, and frees it of what a killed pulumi left. */
+/** What a stack's last update left. Creates nothing, and frees the stack of what a killed pulumi left. */
 export async function openStack(
   name: string,
 ): Promise<State & { readonly known: readonly KnownHost[] }> {
   await unlock(name);
-  const state = ensureStack(name);
+  const state = viewState(name);
   return { ...state, known: knownHosts(state.resources) };
 }
 
@@ -78,7 +78,7 @@ export async function operate(
   const refusal = errors.find(isRefusal);
   if (refusal) throw new Error(refusal.replace(/^error: /, ""));
   // A locked state, for one, is not among the events.
-  const reason = errors.length > 0 ? "" : `${stderr.trim()}\n`;
+  const reason = errors.length > 0 ? "" : `${withFix(stderr.trim())}\n`;
   throw new Problem(
     `${reason}pulumi failed. Fix: see the errors above and ${progress.logFile}, then run the command again`,
   );

@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { execute } from "../../components/core/process";
+import { followOwnState } from "./backend";
 import { stackFile } from "./stack-file";
 import { ROOT, scriptPath } from "../../components/core/paths";
 
@@ -9,7 +10,7 @@ import { ROOT, scriptPath } from "../../components/core/paths";
 export const INHERITED: Readonly<NodeJS.ProcessEnv> = { ...process.env };
 
 /**
- * Gives this process the toolchain, state backend and passphrase of scripts/env, which installs what is missing.
+ * Gives this process the toolchain, state backend and passphrase of scripts/env, which installs a missing toolchain.
  * @param command Pulumi's own commands can create the stack's file, so `run` works without one.
  * @returns false if the command has already run, in another process.
  */
@@ -17,23 +18,30 @@ export async function enter(stack: string, command: string): Promise<boolean> {
   // There is no project yet.
   if (command === "init") return true;
   const there = fs.existsSync(path.join(ROOT, `Pulumi.${stack}.yaml`));
-  const config = ["env", "run"].includes(command) && !there ? {} : stackFile(stack);
-  useToolchain(config["openstack-ha:backend"]);
-  process.env.STACK = process.env.PULUMI_STACK = stack;
+  const isForPulumi = ["env", "run"].includes(command);
+  const config = isForPulumi && !there ? {} : stackFile(stack);
+  useToolchain(config["openstack-ha:backend"], { creates: isForPulumi });
+  // It may name the organization.
+  process.env.PULUMI_STACK = process.env.STACK ?? stack;
+  if (fs.existsSync(path.join(ROOT, "Pulumi.yaml"))) followOwnState(stack);
   const { authority, name } = (config["openstack-ha:tls"] ?? {}) as Record<string, string>;
   const vips = (config["openstack-ha:vips"] ?? {}) as Record<string, string>;
   askDirectly([...Object.values(vips), name]);
   return authority === undefined || command === "env" || (await trusts(path.join(ROOT, authority)));
 }
 
-export function useToolchain(backend: unknown): void {
-  const parts = backend === "libvirt" ? ["libvirt"] : [];
+/** @param creates Also makes the default backend's folder and the passphrase, if they are used and missing. */
+export function useToolchain(backend: unknown, { creates = false, folder = ROOT } = {}): void {
+  const parts = [
+    ...(creates ? [] : ["--no-create"]),
+    ...(backend === "libvirt" ? ["libvirt"] : []),
+  ];
   const shell = 'set -e; environment=$("$@"); eval "$environment"; exec env -0';
   const { status, stdout } = spawnSync(
     "bash",
     ["-c", shell, "environment", scriptPath("env"), ...parts],
     {
-      cwd: ROOT,
+      cwd: folder,
       encoding: "utf8",
       stdio: ["ignore", "pipe", "inherit"],
     },

@@ -6,3 +6,20 @@ import { ROOT } from "../../components/core/paths";
 export function projectName(): string {
   return (parse(fs.readFileSync(path.join(ROOT, "Pulumi.yaml"), "utf8")) as { name: string }).name;
 }
+
+/**
+ * The stack's own name, which its file, folder and secrets have.
+ * @param given `STACK`, `ORG/STACK` or `ORG/PROJECT/STACK`.
+ */
+export function shortStack(given: string, project: () => string = projectName): string {
+  const parts = given.split("/");
+  if (parts.length > 3 || parts.includes(""))
+    throw new Error(
+      `--stack: expected STACK, ORG/STACK or ORG/PROJECT/STACK, got ${JSON.stringify(given)}. Fix: use a name such as acme/production`,
+    );
+  if (parts.length === 3 && parts[1] !== project())
+    throw new Error(
+      `--stack: expected the project ${project()}, got ${parts[1]!}. Fix: leave it out: ${parts[0]!}/${parts[2]!}`,
+    );
+  return parts.at(-1)!;
+}

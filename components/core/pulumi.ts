@@ -1,4 +1,7 @@
 import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
 import { ROOT } from "./paths";
 import { collect, type CollectOptions, type Outcome, execute } from "./process";
 
@@ -6,6 +9,14 @@ import { collect, type CollectOptions, type Outcome, execute } from "./process";
 
 /** Most steps wait for something on their host, so as many run at once as there is to do. */
 export const PARALLEL = 64;
+
+/** Where scripts/env keeps a state and a passphrase for a person who has chosen none. */
+export function ownFolder(): string {
+  const { XDG_STATE_HOME: home = "" } = process.env;
+  return path.join(home || path.join(os.homedir(), ".local/state"), "openstack-ha");
+}
+
+export const ownBackend = (): string => `file://${ownFolder()}/backend`;
 
 /** Where Pulumi runs. The default is the project, with this process's state backend and passphrase. */
 export interface Place {
@@ -31,8 +42,30 @@ export function pulumi(args: readonly string[], input = "", place: Place = {}): 
   });
   if (error) throw explained(program, error);
   if (status === 0) return stdout;
-  const fix = stderr.includes(NO_STACK) ? ". Fix: if the stack is new, run ./cloud up" : "";
-  throw new Error(`pulumi ${args[0]} failed: ${stderr.trim().replace(/^error: /, "")}${fix}`);
+  // That folder is created with its first stack.
+  if (options.env.PULUMI_BACKEND_URL === ownBackend() && !fs.existsSync(`${ownFolder()}/backend`))
+    throw new Error(
+      withFix(`${ownBackend()} has ${NO_STACK} ${args[args.indexOf("--stack") + 1]!}`),
+    );
+  throw new Error(`pulumi ${args[0]} failed: ${withFix(stderr.trim().replace(/^error: /, ""))}`);
+}
+
+/** Pulumi's message, with what to do if this project knows. */
+export function withFix(message: string): string {
+  if (message.includes(NO_STACK)) return `${message}. Fix: if the stack is new, run ./cloud up`;
+  return message.includes("unable to read PULUMI_CONFIG_PASSPHRASE_FILE")
+    ? `${message}. Fix: put the stack's passphrase there, or set PULUMI_CONFIG_PASSPHRASE`
+    : message;
+}
+
+/** The stack's name for Pulumi: with its organization, if PULUMI_STACK has one. `./cloud -s` sets that variable. */
+export function qualified(stack: string): string {
+  const { PULUMI_STACK: full = "" } = process.env;
+  return full.endsWith(`/${stack}`) ? full : stack;
+}
+
+function withOrganization(args: readonly string[]): string[] {
+  return args.map((arg, i) => (args[i - 1] === "--stack" ? qualified(arg) : arg));
 }
 
 /** Pulumi's message for a stack that its backend doesn't have. */
@@ -51,7 +84,7 @@ export function runPulumi(
 
 /** Runs a command that prints to the person, and may ask them. Returns its exit code. */
 export function showPulumi(args: readonly string[]): Promise<number> {
-  return execute("pulumi", args);
+  return execute("pulumi", withOrganization(args));
 }
 
 function invocation(
@@ -60,7 +93,9 @@ function invocation(
 ): [string, string[], { cwd: string; env: NodeJS.ProcessEnv }] {
   // A wrapper may have gone elsewhere.
   const common = ["--cwd", folder, "--non-interactive", "--color", "never"];
-  const [program, ...rest] = [...wrapper, "pulumi", ...common, ...args];
+  // Another backend, such as a temporary one, doesn't have the organization.
+  const named = env?.PULUMI_BACKEND_URL === undefined ? withOrganization(args) : args;
+  const [program, ...rest] = [...wrapper, "pulumi", ...common, ...named];
   const all = {
     ...process.env,
     PULUMI_SKIP_UPDATE_CHECK: "true",

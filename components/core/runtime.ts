@@ -9,10 +9,15 @@ export function hasEngine(): boolean {
   return pulumi.runtime.getEngine() !== undefined;
 }
 
+/** The stack's full name. In Pulumi Cloud, a short one means that of the default organization. */
+export function currentStack(): string {
+  return `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`;
+}
+
 /** The state of the stack that is being previewed or updated, as the last update left it. */
 export function currentState(): State {
   if (!hasEngine()) return { resources: [], pending: [] };
-  return readState(`${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`);
+  return readState(currentStack());
 }
 
 /** An error for the operator, as the class that Pulumi prints without a stack. A TypeError and its like is a bug, and keeps it. */

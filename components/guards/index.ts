@@ -16,7 +16,8 @@ import type { Journal } from "../core/journal";
 import type { Outputs } from "../core/outputs";
 import { scriptPath } from "../core/paths";
 import { collect } from "../core/process";
-import { deployedCloud, type State } from "../core/state";
+import { currentStack } from "../core/runtime";
+import { deployedCloud, readState, type State } from "../core/state";
 import { some } from "../core/text";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
@@ -31,13 +32,15 @@ import { healthTable } from "./health-table";
 import { type HostLife, hostLife, type KnownHost, knownHosts, objections } from "./host-life";
 import { removeLeftovers } from "./leftovers";
 import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
-import { lostSeed, PHASE, REFUSED } from "./messages";
+import { PHASE, REFUSED } from "./messages";
+import { endOrphans } from "./orphans";
 import { precheck, table as findingsTable } from "./precheck";
 import { releaseChange, releaseRefusals } from "./release";
 import { checkBackup, restoreObjections } from "./restore";
 import { Rollout } from "./rollout";
 import { violations } from "./rules";
 import { securityLines, securityRefusals } from "./security";
+import { seedFingerprints, type SeedRecord, seedRefusals } from "./seed";
 import { healthySeconds, type Skippable, skipped } from "./skip";
 import { replaceSshKeys } from "./ssh-keys";
 import { backUpState } from "./state-backup";
@@ -70,10 +73,18 @@ export class Guards {
     this.life = hostLife(this.known, cloud);
   }
 
+  /** For the outputs of the cloud's component, which are in the state before the first step. */
+  get seedRecord(): Record<keyof SeedRecord, unknown> {
+    return {
+      seedFingerprints: seedFingerprints(this.cloud, this.secrets),
+      stackSecrets: pulumi.secret(this.secrets),
+    };
+  }
+
   /** Compares the configuration with the state. It connects to no host. */
   checkChange(): void {
-    const { cloud, known, life, secrets } = this;
-    if (secrets.seed === undefined && known.length > 0) refuse([lostSeed(cloud.stack)]);
+    const { cloud, life, secrets } = this;
+    refuse(seedRefusals(cloud, secrets, this.state, decryptedState));
     if (cloud.security.rotation && secrets.nextSeed === undefined && !pulumi.runtime.isDryRun())
       refuse([
         "nextSeed is missing. Fix: use the stack file that ./cloud secret rotate --all wrote",
@@ -119,6 +130,8 @@ export class Guards {
     checkPair(cloud, certificateKey(cloud, this.secrets));
     refuse(authorityRefusals(cloud, this.secrets));
     refuse([...proxyRefusals(cloud), ...(known.length === 0 ? parallelRefusals(cloud) : [])]);
+    const ended = await endOrphans();
+    if (ended) await pulumi.log.info(ended);
     if (cloud.backend === "lab") await this.resumeLab();
     else if (cloud.security.rotation === "used")
       await replaceSshKeys(cloud, this.lasting(), this.secrets, outputs);
@@ -152,7 +165,7 @@ export class Guards {
       healthTable(cloud, health, { columns: Number(process.env.COLUMNS) || COLUMNS }),
     );
     if (cloud.backup)
-      await backUpState(cloud).catch((error: unknown) =>
+      await backUpState(cloud, currentStack()).catch((error: unknown) =>
         pulumi.log.warn(`the stack's state is not backed up: ${(error as Error).message}`),
       );
     if (health.some(({ ok }) => !ok))
@@ -320,6 +333,16 @@ export class Guards {
 /** Those of the last update are better: this one may rotate the keys. */
 function needCredentials(cloud: Cloud, outputs: Outputs): void {
   if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
+}
+
+/** A second pulumi lacks a passphrase that was typed at Pulumi's prompt. */
+function decryptedState(): State | undefined {
+  try {
+    return readState(currentStack(), { secrets: true });
+  } catch (error) {
+    void pulumi.log.warn(`the seed was not compared with the cloud's: ${(error as Error).message}`);
+    return undefined;
+  }
 }
 
 function refuse(reasons: readonly string[]): void {

@@ -21,5 +21,9 @@ export function interrupted(command: string): string {
 
 /** Passwords and keys are derived from it, so a cloud that exists must keep its seed. */
 export function lostSeed(stack: string): string {
-  return `expected the seed of this cloud in Pulumi.${stack}.yaml, got none. Fix: restore the file, or get the last one that was deployed: ./cloud run pulumi config refresh`;
+  return `expected the seed of this cloud in Pulumi.${stack}.yaml, got none. Fix: restore the file, or take the seed from the state: ./cloud secret recover -s ${stack}`;
+}
+
+export function otherSeed(stack: string): string {
+  return `expected the seed of this cloud in Pulumi.${stack}.yaml, got another one. Fix: check that the file and the state are of the same cloud. To take the seed from the state: ./cloud secret recover -s ${stack}`;
 }

@@ -14,13 +14,16 @@ export interface SavedState {
   readonly state: unknown;
 }
 
-/** Through a controller, so that this machine needs neither restic nor a way to the repository. */
-export async function backUpState({ hosts, stack }: Cloud): Promise<void> {
+/**
+ * Through a controller, so that this machine needs neither restic nor a way to the repository.
+ * @param name The stack's name for Pulumi.
+ */
+export async function backUpState({ hosts, stack }: Cloud, name = stack): Promise<void> {
   const file = path.join(ROOT, `Pulumi.${stack}.yaml`);
   const saved: SavedState = {
     format: 1,
     stackFile: fs.existsSync(file) ? fs.readFileSync(file, "utf8") : undefined,
-    state: JSON.parse(pulumi(["stack", "export", "--stack", stack])),
+    state: JSON.parse(pulumi(["stack", "export", "--stack", name])),
   };
   // jq fails for a text that was cut off, and restic then keeps nothing. Its commands get no standard input.
   const command = `${RESTIC} backup --quiet --stdin-filename ${STATE} --stdin-from-command -- sh -c 'jq --exit-status . <&9' 9<&0`;
