@@ -100,6 +100,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       ...planned,
       ...{ configuration: cloud, journal: journal.entries, releases },
       firstValues: recordedValues(state) ?? firstValuesIn(cloud),
+      ...guards?.seedRecord,
       ...(earlierTexts.length > 0 && { earlierTexts }),
     });
 

@@ -3,7 +3,7 @@ import { CLOUD, type Inputs, isOfCloud, nameOf, type State } from "../core/state
 import { password, plainSecrets } from "../secrets";
 import { lostSeed, otherSeed } from "./messages";
 
-/** A deployed cloud keeps its seed, whatever happens to the stack file (docs/decisions/0060). */
+/** A deployed cloud keeps its seed, whatever happens to the stack file (docs/decisions/0062). */
 
 /** What the state has of it, among the outputs of the cloud's component. */
 export interface SeedRecord {

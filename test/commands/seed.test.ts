@@ -6,6 +6,7 @@ import { Clone } from "./support/clone";
 
 // A clone's first `up` writes the seed into a file that git knows without it.
 
+const PLAIN_UP = 'eval "$(./cloud env)"; pulumi up --yes --skip-preview --stack dev';
 const PASSWORD = "a-password-that-was-set-by-hand";
 const OTHER = "the-seed-of-another-cloud-0123456789-0123456789";
 
@@ -109,3 +110,20 @@ for (const version of ["this", "an earlier"]) {
     t.is(await options(), configuration);
   });
 }
+
+test.serial("a first up that was killed before any host keeps its seed", async (t) => {
+  await asKilledBeforeAnyHost();
+  clone.checkOut();
+  // It gives the file a new salt, and is the last update in the history.
+  t.regex((await clone.attempt(PLAIN_UP)).said, /got none\. .*\.\/cloud secret recover/);
+  await clone.run("./cloud up");
+  t.is(await options(), configuration);
+});
+
+test.serial("after git checkout, a command that reads knows that the cloud has TLS", async (t) => {
+  clone.checkOut();
+  await clone.run("./cloud config set monitoring.enabled true");
+  const text = clone.read();
+  t.regex((await clone.run("./cloud monitoring --export files")).stdout, /authority\.pem/);
+  t.is(clone.read(), text);
+});
