@@ -3,6 +3,7 @@ import { Guests, keyFolder } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { type Cloud } from "../../components/config";
 import { DEBIAN_IMAGE, DEBIAN_NEEDS, TEST_IMAGE } from "../../components/config/images";
+import { forThisStack } from "../program";
 import { stackCloud } from "../project/stack";
 import { announce } from "../terminal";
 import { stackOutputs } from "../project/state";
@@ -43,7 +44,7 @@ export async function run(stack: string, options: Options, name: string): Promis
   await servers.reached(server);
   const key = path.relative(process.cwd(), path.join(keyFolder(stack), "key"));
   console.log(`log in  ssh -i ${key} ${servers.user}@${server.floating}`);
-  console.log(`delete  ./cloud launch ${name} --delete -s ${stack}`);
+  console.log(forThisStack(`delete  ./cloud launch ${name} --delete -s ${stack}`));
 }
 
 /** Debian, if the cloud has it and the flavor is large enough. */

@@ -1,4 +1,6 @@
-import { leftOut } from "../../components/config/first-values";
+import { leftOut, setsAll } from "../../components/config/first-values";
+import { readState } from "../../components/core/state";
+import { firstValues } from "../../components/guards/first-values";
 import { ENOUGH_DAYS } from "../../components/guards/rules";
 import { stackSource } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
@@ -12,7 +14,9 @@ export function isDue(end: Date): boolean {
 
 /** Writes down what a new cloud gets, such as TLS and the newest release, for all that read the stack without its state. */
 export function secureNewCloud(stack: string): void {
-  const { firstValues = {}, raw } = stackSource(stack);
-  const values = leftOut(firstValues, raw);
+  const { raw } = stackSource(stack);
+  if (setsAll(raw)) return;
+  // The stack may have been created since this command began.
+  const values = leftOut(firstValues(readState(stack), raw), raw);
   for (const [path, value] of Object.entries(values)) writeOption(stack, path.split("."), value);
 }
