@@ -30,15 +30,24 @@ import {
 } from "../test/support/lab";
 import { Creations } from "./creations";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
-import { ROOT } from "../components/core/paths";
+import { PACKAGE, scriptPath } from "../components/core/paths";
 
 /**
  * One fault after the other, each on the host that it names, while clients use every API,
  * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. After three
  * minutes, the benchmark undoes a fault that is still there, which counts as a person's repair. Ten minutes later, it fails.
  *
- *   npm run bench:faults -- [--stack dev] [--rounds 1] [--only REGEX] [--write]      --write: the table of docs/faults.md
+ *   npm run bench:faults -- [--stack five] [--rounds 1] [--only REGEX] [--write]      --write: the table of docs/faults.md
  */
+
+/** Faults hit the first. The second has the clients that no fault may hit. */
+function computeHosts({ cloud }: Lab): HostConfig[] {
+  const found = cloud.hosts.filter(({ roles }) => roles.join() === "compute");
+  if (found.length >= 2) return found;
+  throw new Error(
+    `expected two hosts with only the role compute, got ${found.length}. Fix: add them, or use --stack five`,
+  );
+}
 
 /** The clients go on meanwhile. */
 type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
@@ -166,7 +175,7 @@ const bmc =
 const disk =
   (verb: string): Action =>
   ({ stack }, { name }) =>
-    run("bench/disk.sh", [stack, name, verb], 300);
+    run(path.join(__dirname, "disk.sh"), [stack, name, verb], 300);
 
 const onControllers =
   (action: Action): Action =>
@@ -203,7 +212,7 @@ async function daemons(lab: Lab, host: HostConfig): Promise<string[]> {
 
 async function faults(lab: Lab): Promise<Fault[]> {
   const [controller] = hostsWith(lab.cloud, "controller");
-  const [compute] = hostsWith(lab.cloud, "compute");
+  const [compute] = computeHosts(lab);
   const ofController = await daemons(lab, controller!);
   const controllers = hostsWith(lab.cloud, "controller").map(({ name }) => name);
   const powerLoss = (on: Victim, heals: string): Fault => ({
@@ -440,8 +449,8 @@ interface Round {
 }
 
 async function main(): Promise<void> {
-  const lab = await openHealthyLab();
-  const shown = await run("scripts/lab/lab", ["show", lab.stack, "--json"], 60);
+  const lab = await openHealthyLab("five");
+  const shown = await run(scriptPath("lab/lab"), ["show", lab.stack, "--json"], 60);
   labHosts = (JSON.parse(shown) as { hosts: LabHost[] }).hosts;
   const only = new RegExp(option("only", ""));
   const all = await faults(lab);
@@ -452,7 +461,7 @@ async function main(): Promise<void> {
     );
   const table = new Table(HEADS, [44, 22, 15, 18, 12, 4, 13]);
   await withServers(lab, async (servers) => {
-    const [hit, spared] = hostsWith(lab.cloud, "compute").map(({ name }) => name);
+    const [hit, spared] = computeHosts(lab).map(({ name }) => name);
     const pinged = await servers.boot("pinged", hit);
     const writes = new VolumeClient(servers, await servers.boot("writes", spared));
     await servers.reached(pinged);
@@ -488,7 +497,7 @@ async function prepare(lab: Lab, fault: Fault, server: Guest, action?: Action): 
 }
 
 async function victim(lab: Lab, { on }: Fault, server: Guest): Promise<HostConfig> {
-  if (on === "compute") return hostsWith(lab.cloud, "compute")[0]!;
+  if (on === "compute") return computeHosts(lab)[0]!;
   if (on === "broker") return hostsWith(lab.cloud, "controller")[0]!;
   if (typeof on === "object")
     return eventually(`a host where this succeeds: ${on.leads}`, 60, () =>
@@ -547,8 +556,8 @@ class VolumeClient {
 
 /** Messages of a host that no fault hits. @returns The longest time without one, and how many were lost. */
 async function messages(lab: Lab, window: number): Promise<{ gap: number; lost: number }> {
-  const host = hostsWith(lab.cloud, "compute")[1]!;
-  const input = fs.readFileSync(path.join(ROOT, "bench/messages.py"), "utf8");
+  const host = computeHosts(lab)[1]!;
+  const input = fs.readFileSync(path.join(PACKAGE, "bench/messages.py"), "utf8");
   const command = `python3 - ${window}`;
   const answer = await onHost(lab.stack, host, command, { input, limitSeconds: window + 90 });
   const [gap, lost] = answer.split(" ").map(Number);
@@ -690,11 +699,11 @@ function summary({ name }: Fault, rounds: readonly Round[]): string[] {
 
 /** In place of the fault's former row, so that a run of some faults keeps the others. The longest outage comes first. */
 function write(row: readonly string[]): void {
-  const file = path.join(ROOT, "docs/faults.md");
+  const file = path.join(PACKAGE, "docs/faults.md");
   const document = fs.readFileSync(file, "utf8");
   const former = [...document.matchAll(/^\| (.*) \|$/gm)].map(([, cells]) => cells!.split(" | "));
   const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], {
-    cwd: ROOT,
+    cwd: PACKAGE,
     encoding: "utf8",
   }).trim();
   const machine = `${os.availableParallelism()} × ${os.cpus()[0]?.model ?? "?"}`;

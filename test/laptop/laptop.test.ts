@@ -1,55 +1,6 @@
-import test from "ava";
-import { removeAndAddHeat } from "../cloud/removal";
-import { initialState } from "../cloud/support/machine";
-import { Scratch, committed } from "../cloud/support/scratch";
-import { openLab, run, printed } from "../support/lab";
-import { eventually, OpenStack, type Thing } from "../../components/access/openstack";
+import "./one-host";
+import "./groups";
+import "./storage";
 
-// The smallest lab, as docs/one-host.md describes it.
-
-const STACK = "laptoptest";
-
-let scratch: Scratch;
-
-test.before(() => {
-  initialState(STACK);
-  scratch = new Scratch(STACK, committed("10.94.", "laptop", "10.78."));
-});
-
-test.after.always(() => scratch.dispose());
-
-test.serial(
-  "one host is a whole cloud, whose servers keep what they write to a volume",
-  async (t) => {
-    await printed("config set services [heat]");
-    t.is(await scratch.cloud("up"), 0);
-    t.regex(scratch.console, /openstack-ha-first-two has read it/);
-  },
-);
-
-test.serial("a removed service stops, and comes back with its data", (t) =>
-  removeAndAddHeat(t, openLab(STACK), scratch.config),
-);
-
-test.serial("a server starts again after a reboot of the host", async (t) => {
-  const [, address] = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))!;
-  await printed("host reboot one");
-  t.regex(await printed("ssh one journalctl -u libvirt-guests"), /Shutdown of guest \S+ complete/);
-  t.truthy(
-    await eventually("an answer of the server", 300, () => run("ping", ["-c1", address!], 20)),
-  );
-});
-
-test.serial(
-  "the host is reinstalled only when it is off, and is an empty cloud then",
-  async (t) => {
-    await printed("host replace one");
-    await t.throwsAsync(printed("up"), { message: /has the only copy of the cloud's databases/ });
-    await printed("lab power off one");
-    t.is(await scratch.cloud("up", "--skip-first-server"), 0);
-    const api = await OpenStack.admin(openLab(STACK).outputs);
-    t.deepEqual(await api.get("compute", "/servers", "servers"), []);
-    t.like(await api.get<Thing[]>("image", "/v2/images", "images"), [{ name: "test" }]);
-    t.regex(await printed("preview"), /^0 changes$/m);
-  },
-);
+// The lab of one host, which then gets a compute host and storage hosts. The tests run in this order. Each part runs alone too, as with
+// --match 'storage: *'.

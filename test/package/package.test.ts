@@ -1,10 +1,9 @@
 import test, { type ExecutionContext } from "ava";
-import { eventually } from "../../components/access/openstack";
 import { PACKAGE } from "../../components/core/paths";
-import { forThisMachine } from "../support/pace";
-import { programOfGuide, Site } from "../support/site";
+import { Site } from "../support/site";
 
 // docs/package.md as a site follows it: npm installs the package into an empty folder, and plain pulumi builds a real lab.
+// tools/scenarios does the same with the tarball.
 
 const PULUMI = 'eval "$(./cloud env -s site)"; pulumi';
 
@@ -15,7 +14,7 @@ async function newSite(t: ExecutionContext, source: (site: Site) => string, flag
   await site.run(`npx --no-install openstack-ha init -s site ${flags}`, true);
   // Beside a person's own lab.
   const moved = site.read("Pulumi.site.yaml").replaceAll("10.77.", "10.95.");
-  site.write("Pulumi.site.yaml", forThisMachine(moved));
+  site.write("Pulumi.site.yaml", moved);
   t.teardown(async () => {
     await site.run("./cloud destroy -s site", true);
     site.remove();
@@ -43,23 +42,3 @@ export const { id } = new openstack.identity.Project("research", {}, { provider:
   );
   await site.run(`${PULUMI} up --yes --expect-no-changes; ./cloud drift -s site`);
 });
-
-test.serial(
-  "from a tarball: a whole cloud, and a server of the same program answers",
-  async (t) => {
-    const site = await newSite(t, (each) => each.pack());
-    site.write("index.ts", programOfGuide("Declare projects and servers"));
-    await site.run('ssh-keygen -q -t ed25519 -N "" -f web-key');
-    const said = await site.run(`${PULUMI} up --yes`, true);
-    t.regex(said, /all \d+ checks passed/);
-    t.log(/^Duration: .*/m.exec(said)?.[0]);
-    const address = (await site.run(`${PULUMI} stack output address`)).trim();
-    const ssh = `ssh -i web-key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o ConnectTimeout=20`;
-    t.regex(
-      await eventually("the server", 400, () => site.run(`${ssh} debian@${address} hostname`)),
-      /^web/,
-    );
-    await site.run(`${PULUMI} preview --expect-no-changes`);
-    t.regex(await site.run("./cloud dashboard -s site"), /^password +\w{32}$/m);
-  },
-);

@@ -1,38 +1,22 @@
-import * as fs from "node:fs";
-import * as os from "node:os";
-import * as path from "node:path";
 import test from "ava";
 import { renewedUntil } from "../../cli/operations/renewal";
-import { collect } from "../../components/core/process";
+import { isSlowMachine } from "../../components/config/slow-machine";
 import { hostOf, liveMigrate } from "../sites/support/site";
 import { bootKeptServer, keptServer, tenant, underLoad } from "../support/kept";
 import { printed } from "../support/lab";
-import { checkOut } from "../support/release";
-import { site } from "./support/cloud";
+import { FAILOVER, NO_FAILURE } from "../support/load";
+import { adopt, site } from "../upgrade/takeover";
 
-test.after.always(() => site.dispose());
-
-test.serial(
-  "deploy: 58e6c2a deploys a lab, the current code takes it over, and a server keeps a note",
-  async (t) => {
-    const cwd = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-release-"));
-    t.teardown(() => {
-      fs.rmSync(cwd, { recursive: true });
-    });
-    checkOut("58e6c2a", cwd);
-    const file = path.join(cwd, path.basename(site.config));
-    fs.copyFileSync(site.config, file);
-    const { status } = await collect("./cloud", ["up", "--skip-first-server"], {
-      cwd,
-      onOutput: (data) => void process.stderr.write(data),
-    });
-    fs.copyFileSync(file, site.config);
-    t.is(status, 0);
-    t.is(await site.up(), 0);
-    t.is(site.lab.cloud.security.tls, "off");
-    await bootKeptServer(site);
-  },
-);
+test.serial("move: the cloud still has no TLS, and a server keeps a note", async (t) => {
+  adopt();
+  // The last release didn't measure its machine.
+  t.is(await site.up({ "lab.slowMachine": isSlowMachine() }), 0);
+  t.is(site.lab.cloud.security.tls, "off");
+  // status would name the console of the takeover's server too.
+  const api = await site.admin();
+  await api.removeAll("compute", "/servers", "servers", () => true);
+  await bootKeptServer(site);
+});
 
 test.serial("move: a jump is refused", async (t) => {
   t.is(await site.up({ "security.tls": "required" }), 2);
@@ -41,7 +25,7 @@ test.serial("move: a jump is refused", async (t) => {
 
 for (const stage of ["offered", "used", "required"])
   test.serial(`move: TLS is ${stage}`, (t) =>
-    underLoad(t, site, async () => {
+    underLoad(t, site, FAILOVER, async () => {
       t.is(await site.up({ "security.tls": stage }), 0);
     }),
   );
@@ -67,7 +51,7 @@ test.serial(
         "pgrep 'mariadbd|uwsgi|ovsdb-server'; systemctl show -P MainPID rabbitmq-server",
       );
     const before = await processes();
-    await underLoad(t, site, async () => {
+    await underLoad(t, site, NO_FAILURE, async () => {
       t.is(await site.cloud("certificate", "renew", "--force"), 0);
       t.is(await site.up(), 0);
     });

@@ -6,8 +6,8 @@ import { plainSecret } from "../../components/secrets";
 import { named } from "../sites/support/site";
 import { keptServer, tenant } from "../support/kept";
 import { sleep } from "../support/lab";
-import { Member } from "../tenants/support/member";
-import { site } from "./support/cloud";
+import { Member } from "../support/member";
+import { site } from "../upgrade/takeover";
 import { socketsOf } from "./support/sockets";
 
 test.serial(

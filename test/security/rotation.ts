@@ -7,7 +7,8 @@ import { eventually, type Json, OpenStack, type Thing } from "../../components/a
 import { plainSecrets } from "../../components/secrets";
 import { underLoad } from "../support/kept";
 import { sleep } from "../support/lab";
-import { site } from "./support/cloud";
+import { FAILOVER } from "../support/load";
+import { site } from "../upgrade/takeover";
 
 /** Stores a text under each key that encrypts data, and returns what reads them all. */
 async function encryptedData(admin: OpenStack) {
@@ -56,7 +57,7 @@ test.serial(
     const read = await encryptedData(admin);
     const data = await read(admin);
 
-    await underLoad(t, site, async () => {
+    await underLoad(t, site, FAILOVER, async () => {
       const child = spawn("./cloud", ["secret", "rotate", "--all", "--yes"], {
         detached: true,
         stdio: ["ignore", 2, 2],

@@ -1,5 +1,15 @@
+import { beginWithRelease, endWithDestroy } from "../upgrade/takeover";
 import "./move";
 import "./protection";
 import "./rotation";
+import "../openstack/upgrade";
 
-// A cloud of the last release moves to TLS, and then to a new seed. The tests run in this order.
+// One cloud's life: the last release without TLS, this code, TLS, a new seed, 2026.1, and back. The tests run in this order.
+
+beginWithRelease(
+  (text) => `${text}\
+  openstack-ha:security: {tls: "off"}
+  openstack-ha:services: [barbican, heat]
+`,
+);
+endWithDestroy();

@@ -18,7 +18,7 @@ const ceph = (command: string): Promise<string> => cluster.on("ceph", command);
 
 test.before(async () => {
   // The cluster runs from an image of that lab.
-  await printed("bake -s dev");
+  await printed("bake -s five");
   cluster = await Cluster.open(["10.93.0.41"]);
   await cluster.install("ceph", { "/dev/openstack-ha-ceph": "disk" });
   const hosts = [{ name: "ceph", id: 41, roles: ["controller", "compute", "storage"] }];

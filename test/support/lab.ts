@@ -9,7 +9,7 @@ import { collect } from "../../components/core/process";
 import { stretched } from "../../components/core/time";
 import { healthWithin, problems } from "../../components/guards/health";
 import { stackCloud } from "../../cli/project/stack";
-import { ROOT } from "../../components/core/paths";
+import { ROOT, scriptPath } from "../../components/core/paths";
 import { stackOutputs } from "../../cli/project/state";
 import { type Outputs } from "../../components/core/outputs";
 
@@ -25,16 +25,16 @@ export function openLab(stack: string): Lab {
   return { stack, cloud: stackCloud(stack), outputs: stackOutputs(stack) };
 }
 
-/** The stack of `--stack`, by default $STACK or dev. @throws Error if it is no lab. */
-export function labStack(): string {
-  const stack = option("stack", process.env.STACK ?? "dev");
+/** The stack of `--stack`, by default $STACK or `usual`. @throws Error if it is no lab. */
+export function labStack(usual = "dev"): string {
+  const stack = option("stack", process.env.STACK ?? usual);
   if (stackCloud(stack).backend !== "lab")
-    throw new Error(`${stack} is not a lab, and benchmarks cause outages. Fix: add --stack dev`);
+    throw new Error(`${stack} is not a lab, and this causes outages. Fix: export STACK=${usual}`);
   return stack;
 }
 
-export async function openHealthyLab(): Promise<Lab> {
-  const lab = openLab(labStack());
+export async function openHealthyLab(usual?: string): Promise<Lab> {
+  const lab = openLab(labStack(usual));
   await untilHealthy(lab, 120);
   return lab;
 }
@@ -58,7 +58,7 @@ export async function vipHolder({ cloud, stack }: Lab): Promise<string> {
 
 /** Off as a cut cable does it: the container's processes are gone at once. */
 export function power({ stack }: Lab, state: "off" | "on", host: string): Promise<string> {
-  return run("scripts/lab/lab", ["power", stack, state, host], 60);
+  return run(scriptPath("lab/lab"), ["power", stack, state, host], 60);
 }
 
 /**

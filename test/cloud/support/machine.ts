@@ -41,9 +41,17 @@ export function machineState(lab: string): Residue {
 export class CommandLines {
   readonly seen = new Set<string>();
   rounds = 0;
+  /** The round in which each process was first seen. */
+  private born = new Map<string, number>();
   private readonly timer = setInterval(() => {
-    this.rounds++;
-    for (const commandLine of eachProcess(commandLineOf)) this.seen.add(commandLine);
+    const round = ++this.rounds;
+    const look = (folder: string): [string, number] => {
+      const born = this.born.get(folder) ?? round;
+      // To read a lab's thousand processes each time would slow it. An old one rarely becomes another program.
+      if (round - born < 10 || round % 50 === 0) this.seen.add(commandLineOf(folder));
+      return [folder, born];
+    };
+    this.born = new Map(eachProcess(look));
   }, 150);
 
   stop(): void {

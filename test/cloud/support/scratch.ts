@@ -5,7 +5,6 @@ import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { withoutSecrets } from "../../../cli/project/room";
 import { ROOT, cloudFolder } from "../../../components/core/paths";
-import { forThisMachine } from "../../support/pace";
 
 /** Leave the stack after the tests, and use it again in the next run. */
 const KEEP = process.env.KEEP_LAB === "1";
@@ -13,7 +12,7 @@ const KEEP = process.env.KEEP_LAB === "1";
 /** The file of a committed stack without its secrets, on other subnets. @param prefix First two numbers, such as `10.82.`. */
 export function committed(prefix: string, stack = "dev", ownPrefix = "10.77."): string {
   const text = fs.readFileSync(path.join(ROOT, `Pulumi.${stack}.yaml`), "utf8");
-  // The Debian image takes minutes to build and to boot. The suite tenants has it.
+  // The Debian image takes minutes to build and to boot. The shared lab has it.
   return withoutSecrets(text.replaceAll(ownPrefix, prefix).replace(/.*debianImage.*\n/, ""));
 }
 
@@ -28,19 +27,23 @@ export class Scratch {
   readonly config: string;
   /** It is left from an earlier run. */
   readonly isKept: boolean;
-  private readonly backend: string;
+  private readonly backend: string | undefined;
   private readonly environment: NodeJS.ProcessEnv;
 
-  /** @param text What its file says. */
+  /** @param text What its file says. Without it, the stack exists in this project and this environment, and stays. */
   constructor(
     readonly stack: string,
-    text: string,
+    text?: string,
   ) {
     this.config = path.join(ROOT, `Pulumi.${stack}.yaml`);
+    if (text === undefined) {
+      [this.isKept, this.environment] = [true, process.env];
+      return;
+    }
     const prefix = path.join(os.tmpdir(), "openstack-ha-backend-");
     this.backend = KEEP ? prefix + stack : fs.mkdtempSync(prefix);
     this.isKept = KEEP && fs.mkdirSync(this.backend, { recursive: true }) === undefined;
-    if (!this.isKept) fs.writeFileSync(this.config, forThisMachine(text));
+    if (!this.isKept) fs.writeFileSync(this.config, text);
     this.environment = {
       ...process.env,
       STACK: stack,
@@ -52,8 +55,13 @@ export class Scratch {
   }
 
   /** A command of ./cloud, shown as it goes: a lab takes minutes. */
-  async cloud(...args: string[]): Promise<number | null> {
-    return (await this.run("./cloud", args, true)).status;
+  cloud(...args: string[]): Promise<number | null> {
+    return this.show("./cloud", ...args);
+  }
+
+  /** The same for any command. */
+  async show(command: string, ...args: string[]): Promise<number | null> {
+    return (await this.run(command, args, true)).status;
   }
 
   /** A command of ./cloud, for what it prints. */
@@ -102,7 +110,7 @@ export class Scratch {
    * @throws Error if that failed: what is left would spoil the next one of the same name.
    */
   async dispose(): Promise<void> {
-    if (KEEP) return;
+    if (KEEP || this.backend === undefined) return;
     const status = await this.cloud("destroy", "--yes");
     if (status !== 0)
       throw new Error(

@@ -4,13 +4,13 @@ import * as path from "node:path";
 import { committed } from "../../cloud/support/scratch";
 import type { Cloud } from "../../../components/config";
 import { withLabDefaults } from "../../../components/config/lab-defaults";
+import { isSlowMachine } from "../../../components/config/slow-machine";
 import { plainSecrets, sshKeyPair } from "../../../components/secrets";
 import { eventually } from "../../../components/access/openstack";
 import { knownHosts, sshConfig } from "../../../components/access/credentials";
 import { Project } from "../../engine/support/engine";
 import { type Options, optionsOf, parsedCloud, SEED } from "../../fixtures/config/fixtures";
 import { ROOT } from "../../../components/core/paths";
-import { forThisMachine } from "../../support/pace";
 
 /** Bare metal for a test: the lab hosts of a stack that deploys nothing on them. */
 export class Machines {
@@ -43,9 +43,12 @@ export class Machines {
     put("ssh_config", sshConfig(this.cloud, this.folder));
   }
 
-  /** Those of the development stack, under addresses of their own, by a program that makes nothing else. */
+  /** Those of the stack five, under addresses of their own, by a program that makes nothing else. */
   static async open(stack: string, prefix: string): Promise<Machines> {
-    const options = optionsOf(forThisMachine(committed(prefix)));
+    const options = {
+      ...optionsOf(committed(prefix, "five")),
+      lab: { slowMachine: isSlowMachine() },
+    };
     const project = await Project.open(stack);
     fs.rmSync(path.join(project.work, "index.ts"));
     fs.writeFileSync(
@@ -105,6 +108,7 @@ export class Machines {
       backend: "inventory",
       // The lab's few rounds of a password's hash are refused on bare metal.
       keystone: {},
+      lab: {},
       inventory: {
         confinesGuests: false,
         nics: Object.fromEntries(Object.entries(NICS).map(([port, name]) => [port, { name }])),

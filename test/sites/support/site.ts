@@ -17,8 +17,9 @@ import { shortName } from "../../../components/config";
 export class Site extends Scratch {
   private opened: Lab | undefined;
 
-  constructor(stack: string, options: Options) {
-    super(stack, stackFileText(options));
+  /** @param options Without them, the lab is one that this project has already. */
+  constructor(stack: string, options?: Options) {
+    super(stack, options && stackFileText(options));
     if (!this.isKept) initialState(stack);
   }
 
@@ -34,9 +35,11 @@ export class Site extends Scratch {
     this.opened = undefined;
   }
 
-  up(changes: Options = {}): Promise<number | null> {
+  async up(changes: Options = {}): Promise<number | null> {
     this.change(changes);
-    return this.cloud("up", "--yes", "--skip-first-server", "--", "--skip-preview");
+    const status = await this.cloud("up", "--yes", "--skip-first-server", "--", "--skip-preview");
+    this.opened = undefined;
+    return status;
   }
 
   async setSecret(name: string, value: string): Promise<void> {
