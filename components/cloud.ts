@@ -1,4 +1,4 @@
-import * as openstack from "@pulumi/openstack";
+import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import { dashboardUrl } from "./core/url";
 import { type Cloud, type CloudOptions, cloudOf, loadSource, loadStackSecrets } from "./config";
@@ -16,6 +16,7 @@ import { knownHosts } from "./guards/host-life";
 import { interrupted } from "./guards/messages";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
+import { siteSdk } from "./openstack/site-sdk";
 import { deployedHistory, nextHistory } from "./release/history";
 import { Secrets } from "./secrets";
 import { hasCompute } from "./services";
@@ -113,7 +114,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 
   /** Logged in as `admin`. A resource with this provider is created when the cloud works, and deleted before it. */
   get provider(): openstack.Provider {
-    this.#provider ??= new openstack.Provider("admin", this.#login, {
+    this.#provider ??= new (siteSdk().Provider)("admin", this.#login, {
       parent: this,
       dependsOn: [...this.#deployed.last],
     });

@@ -6,7 +6,7 @@ import manifest from "../../package.json";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { programOfGuide, Site } from "../support/site";
 
-// The packed files in a site's folder, up to the preview. The suite `package` installs them by npm, and deploys.
+// The packed files in a site's folder, up to the preview.
 
 const PREVIEW = 'eval "$(./cloud env)"; pulumi preview';
 const INIT = "node_modules/openstack-ha/cli/openstack-ha.js init";
@@ -64,6 +64,64 @@ test("the guide's program has the right types, and its server waits for the clou
   const again = await site.attempt(INIT);
   t.is(again.status, 2);
   t.regex(again.said, /this folder has Pulumi\.yaml, .* already/);
+});
+
+/** The registry need not serve a later `@pulumi/openstack`: this is ours, under another version. */
+const LATER = "5.5.1";
+
+const LATER_OPENSTACK = `
+  cp -rL ${PACKAGE}/node_modules/@pulumi/openstack ../later
+  (cd ../later; npm pkg set version=${LATER}; npm pack --silent --ignore-scripts)`;
+
+/** A PULUMI_HOME with a plugin of that version, which leaves the file `started`. */
+const LATER_PLUGIN = `
+  plugin=$(realpath ..)/home/plugins/resource-openstack-v${LATER}
+  mkdir -p "$plugin"
+  cp -rs "\${PULUMI_HOME:-$HOME/.pulumi}"/plugins/resource-{command,openstack}-v*[0-9] ../home/plugins
+  printf '#!/bin/sh\\ntouch %s/started\\nexec %s "$@"\\n' "$PWD" \\
+    "$plugin/../resource-openstack-v${manifest.dependencies["@pulumi/openstack"]}/pulumi-resource-openstack" >"$plugin/pulumi-resource-openstack"
+  chmod +x "$plugin/pulumi-resource-openstack"
+  export PULUMI_HOME=$(realpath ../home)`;
+
+test("npm installs it beside the newest SDK and a later @pulumi/openstack (slow)", async (t) => {
+  const site = new Site();
+  t.teardown(() => {
+    site.remove();
+  });
+  await site.run(`${LATER_OPENSTACK}
+    npm init --yes
+    npm install --no-audit --ignore-scripts --save-exact @pulumi/pulumi@latest ../later/*.tgz
+    npm install --no-audit --ignore-scripts ${tarball}
+    npx openstack-ha init --keystone-only`);
+  t.is(
+    await site.run("find node_modules -path '*/@pulumi/pulumi/package.json'"),
+    "node_modules/@pulumi/pulumi/package.json\n",
+  );
+
+  site.write(
+    "index.ts",
+    `import { identity } from "@pulumi/openstack";
+     import { OpenStackCloud, withoutTraces } from "openstack-ha";
+     withoutTraces();
+     new identity.Project("research", {}, { provider: new OpenStackCloud("cloud").provider });`,
+  );
+  const text = await site.run(
+    `eval "$(./cloud env)"; ${LATER_PLUGIN}; pulumi preview --stack dev --json`,
+  );
+  const states = parsePlan(text).steps.map(({ newState }) => newState!);
+  const providers = states.filter(({ type }) => type === "pulumi:providers:openstack");
+  t.deepEqual(
+    Object.fromEntries(providers.map(({ urn, inputs }) => [nameOf(urn), inputs!.version])),
+    {
+      admin: LATER,
+      "registration-provider": manifest.dependencies["@pulumi/openstack"],
+    },
+  );
+  t.true(states.some(({ urn }) => nameOf(urn) === "research"));
+  t.true(fs.existsSync(path.join(site.folder, "started")));
+  // The SDK makes the stack before the program runs.
+  const traced = states.filter((state) => "stackTrace" in state).map(({ type }) => type);
+  t.deepEqual(traced, ["pulumi:pulumi:Stack"]);
 });
 
 for (const flags of [
