@@ -15,6 +15,8 @@ from typing import Any
 sys.dont_write_bytecode = True
 from build import archive  # noqa: E402
 
+# For 500 MB over a slow link, while other hosts get theirs. Chosen. Pulumi's own limit would not end ssh.
+LIMIT_SECONDS = 3600
 # It gets its name when it is whole.
 UNPACK = """umask 022; mkdir -p "${0%/*}"; exec 9<"${0%/*}"; flock 9; [ ! -d "$0" ] || exit 0
 rm -rf "$0.part"; mkdir "$0.part"; tar -xz --no-same-owner --no-same-permissions -C "$0.part"; sync -f "$0.part"; mv -T "$0.part" "$0"
@@ -42,19 +44,27 @@ ServerAliveInterval 60
 
 def main(home: Path, lock: Path) -> None:
     connection = json.load(sys.stdin)
+    address = connection["host"]
 
     def on_host(*command: str, stdin: Any = subprocess.DEVNULL) -> int:
         sudo = [] if connection.get("user", "root") == "root" else ["sudo", "-n"]
         with tempfile.TemporaryDirectory() as folder:
             config = Path(folder, "config")
             config.write_text(ssh_config(Path(folder), "host", connection))
-            return subprocess.run(["ssh", "-F", config, "host", shlex.join([*sudo, *command])], stdin=stdin, check=False).returncode
+            ssh = ["ssh", "-F", str(config), "host", shlex.join([*sudo, *command])]
+            try:
+                code = subprocess.run(ssh, stdin=stdin, check=False, timeout=LIMIT_SECONDS).returncode
+            except subprocess.TimeoutExpired:
+                sys.exit(f"expected {home} on {address} within {LIMIT_SECONDS} s, got no result. Fix: look for a hung disk, then ./cloud up")
+        if code == 255:
+            sys.exit(f"{address} does not answer, see the error above. Fix: start it, then run ./cloud up again")
+        return code
 
     if on_host("test", "-d", str(home)) == 0:
         return
     with archive(home, lock).open("rb") as packed:
         if on_host("sh", "-ec", UNPACK, str(home), stdin=packed):
-            sys.exit(f"expected {home} on {connection['host']}, got the error above. Fix: see that it has 2 GiB free, then ./cloud up")
+            sys.exit(f"expected {home} on {address}, got the error above. Fix: see that it has 2 GiB free, then ./cloud up")
 
 
 if __name__ == "__main__":

@@ -100,6 +100,8 @@ function replacePlugins(site: Site): void {
     const real = path.join(home, `plugins/resource-${name}-v${version}/pulumi-resource-${name}`);
     site.replacePlugin(name, version, real);
   }
+  // The program looks at its hosts before their first step, and the examples' addresses are not ours.
+  fs.writeFileSync(path.join(site.folder, "ssh"), "#!/bin/sh\n", { mode: 0o755 });
   // The engine must not find a plugin that would really deploy.
   site.environment.PULUMI_HOME = path.join(site.folder, "home");
 }
