@@ -13,6 +13,7 @@ import { collect } from "../../components/core/process";
 import { digest } from "../../components/core/render";
 import type { Health } from "../../components/guards/health";
 import { machineState } from "../cloud/support/machine";
+import { LAST_RELEASE } from "../engine/released/last";
 import { optionsOf } from "../fixtures/config/fixtures";
 import { Site } from "../sites/support/site";
 import { checkOut } from "../support/release";
@@ -22,7 +23,6 @@ import { checkOut } from "../support/release";
  * `UPGRADE_FROM=406dae8 tools/test upgrade` starts from another commit.
  */
 
-const LAST_RELEASE = "a54220de";
 const RELEASE = process.env.UPGRADE_FROM ?? LAST_RELEASE;
 const STACK = "upgradetest";
 const STACK_FILE = `Pulumi.${STACK}.yaml`;
