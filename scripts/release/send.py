@@ -55,7 +55,7 @@ def main(home: Path, lock: Path) -> None:
             try:
                 code = subprocess.run(ssh, stdin=stdin, check=False, timeout=LIMIT_SECONDS).returncode
             except subprocess.TimeoutExpired:
-                sys.exit(f"expected {home} on {address} within {LIMIT_SECONDS} s, got no result. Fix: look for a hung disk, then ./cloud up")
+                sys.exit(f"expected {home} on {address} within {LIMIT_SECONDS} s, got no result. Fix: check its disk, then ./cloud up")
         if code == 255:
             sys.exit(f"{address} does not answer, see the error above. Fix: start it, then run ./cloud up again")
         return code

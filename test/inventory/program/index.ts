@@ -7,8 +7,15 @@ import { Secrets } from "../../../components/secrets";
 pulumi.runtime.registerStackTransformation(({ name, opts, props }) => {
   if (!name.startsWith("lab-image-")) return undefined;
   const { environment } = props as { environment: { LAB_SPEC: string } };
-  const spec = { ...(JSON.parse(environment.LAB_SPEC) as object), environment: undefined, steps: [] };
-  return { opts, props: { ...props, environment: { ...environment, LAB_SPEC: JSON.stringify(spec) } } };
+  const spec = {
+    ...(JSON.parse(environment.LAB_SPEC) as object),
+    environment: undefined,
+    steps: [],
+  };
+  return {
+    opts,
+    props: { ...props, environment: { ...environment, LAB_SPEC: JSON.stringify(spec) } },
+  };
 });
 const cloud = loadCloud();
 new Lab("lab", { cloud, secrets: new Secrets(cloud) });
