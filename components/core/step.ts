@@ -1,5 +1,5 @@
 import * as command from "@pulumi/command";
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import { bundleText, only } from "./bundle";
 import { asRoot, RUNNER, sortedJson } from "./document";
 import { asRebuilt, type Host } from "../hosts/host";

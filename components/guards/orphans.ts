@@ -30,7 +30,10 @@ export async function endOrphans(project = ROOT): Promise<string | undefined> {
   if (plugins.length === 0) return undefined;
   const groups = new Set(plugins.map(({ group }) => group));
   for (const signal of ["SIGTERM", "SIGKILL"]) {
-    for (const { pid } of members(groups)) whileItLives(() => process.kill(pid, signal));
+    for (const { pid } of members(groups))
+      whileItLives(() => {
+        process.kill(pid, signal);
+      });
     for (const end = Date.now() + GRACE_MS; Date.now() < end; await setTimeout(100))
       if (members(groups).length === 0) return "ended the plugins and commands of a killed pulumi";
   }

@@ -152,7 +152,11 @@ export class HostWatch {
 
 function explained({ name }: Watched, connection: Connection, failure: Failure): string {
   const { atBastion, detail, offered, problem } = failure;
-  const { host, port = 22, user = "root" } = (atBastion && connection.proxy) || connection;
+  const {
+    host,
+    port = 22,
+    user = "root",
+  } = (atBastion ? connection.proxy : undefined) ?? connection;
   const [who, where] = [atBastion ? `the bastion of ${name}` : name, `${host}:${port}`];
   if (problem === "host-key")
     return `${who} has another host key on ${where}${offered ? `, ${offered}` : ""}. Fix: if it was reinstalled, set the key that its console shows. If not, find out which machine answers there`;

@@ -90,6 +90,7 @@ test("the runner is compared by the files of the script that brings it", (t) => 
       [FREEZE, "0644"],
       [`${PYTHON_PATH}/sitecustomize.py`, "0644"],
       [PATCHED, "0755"],
+      ["/usr/local/lib/openstack-ha/disconnect.py", "0755"],
       [RUNNER, "0755"],
     ],
   );

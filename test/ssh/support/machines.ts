@@ -1,6 +1,5 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Connection } from "../../../components/access/probe";
 import { sshKeyPair } from "../../../components/secrets";

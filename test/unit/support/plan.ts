@@ -139,7 +139,7 @@ async function record(
   const { stackTraceLimit } = Error;
   const sdk = pulumi.Resource as unknown as { callsites: () => unknown[] };
   const { callsites } = sdk;
-  const { debuggablePromise } = debuggable;
+  const { debuggablePromise } = debuggable as { debuggablePromise?: unknown };
   Object.assign(debuggable, { debuggablePromise: (promise: unknown) => promise });
   Error.stackTraceLimit = 0;
   sdk.callsites = () => [];
