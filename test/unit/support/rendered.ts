@@ -11,9 +11,12 @@ export interface RenderedFile extends FileSpec {
   readonly step: string;
 }
 
+/** Of a lab, by their ids: the order in which resources reach the engine is not fixed. */
 export function hostsOf(plan: Planned): string[] {
   const hosts = stepsOf(plan).map(({ document }) => document.step.host);
-  return [...new Set(hosts)];
+  const specs = labSpecs(plan);
+  const id = (host: string): number => Number(specs.get(`lab-host-${host}`)?.id ?? 0);
+  return [...new Set(hosts)].sort((a, b) => id(a) - id(b));
 }
 
 /** Every file of every host. */
