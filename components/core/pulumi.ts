@@ -4,6 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { ROOT } from "./paths";
 import { collect, type CollectOptions, type Outcome, execute } from "./process";
+import { folderBackend } from "./url";
 
 /** The one way to run Pulumi: its own command, in a project's folder. */
 
@@ -16,7 +17,7 @@ export function ownFolder(): string {
   return path.join(home || path.join(os.homedir(), ".local/state"), "openstack-ha");
 }
 
-export const ownBackend = (): string => `file://${ownFolder()}/backend`;
+export const ownBackend = (): string => folderBackend(`${ownFolder()}/backend`);
 
 /** Where Pulumi runs. The default is the project, with this process's state backend and passphrase. */
 export interface Place {

@@ -64,3 +64,6 @@ export function dashboardUrl(cloud: Pick<Cloud, "security" | "tls" | "vips">): s
 }
 
 export const LETS_ENCRYPT = url("https", "acme-v02.api.letsencrypt.org", "/directory");
+
+/** Pulumi's backend in a folder, as scripts/env writes it. */
+export const folderBackend = (folder: string): string => `file://${folder}`;
