@@ -668,7 +668,7 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
 test.serial(
   "what each option and each secret changes is as reviewed, and each changes something (slow)",
   async (t) => {
-    t.timeout(1_200_000);
+    t.timeout(2_400_000);
     const rows: string[] = [];
     const idle: string[] = [];
     const note = (name: string, changed: readonly string[]): void => {

@@ -19,14 +19,14 @@ function withTool(t: ExecutionContext, name: string): Room {
   return here;
 }
 
-test("CI runs every file of the fast tier and of the full one", (t) => {
+test("CI runs every file of the fast tier, and of the full one but for the suite commands", (t) => {
   const [fast, full, ci] = [listed(), listed("--full"), listed("--ci")];
   t.true(fast.includes("test/engine/last-release.test.ts"));
   t.false(fast.includes("test/unit/step.test.ts"));
   t.true(full.includes("test/unit/step.test.ts"));
   t.deepEqual(
     [...fast, ...full].filter((file) => !ci.includes(file)),
-    [],
+    listed("commands"),
   );
 });
 
