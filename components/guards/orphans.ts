@@ -30,12 +30,11 @@ export async function endOrphans(project = ROOT): Promise<string | undefined> {
   if (plugins.length === 0) return undefined;
   const groups = new Set(plugins.map(({ group }) => group));
   for (const signal of ["SIGTERM", "SIGKILL"]) {
-    for (const { pid } of members(groups))
-      whileItLives(() => {
-        process.kill(pid, signal);
-      });
-    for (const end = Date.now() + GRACE_MS; Date.now() < end; await setTimeout(100))
+    for (const { pid } of members(groups)) whileItLives(() => process.kill(pid, signal));
+    for (const end = Date.now() + GRACE_MS; Date.now() < end;) {
       if (members(groups).length === 0) return "ended the plugins and commands of a killed pulumi";
+      await setTimeout(100);
+    }
   }
   const left = members(groups).map(({ pid }) => pid);
   throw new Error(
