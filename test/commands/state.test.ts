@@ -125,7 +125,8 @@ test.serial(
       "/api/stacks/acme/openstack-ha/dev/export": { version: 3, deployment: {} },
     };
     const server = http.createServer(({ method, url = "" }, response) => {
-      asked.push(`${method!} ${url}`);
+      // Pulumi tells its audit log when it shows secrets.
+      if (!url.includes("/decrypt/log-")) asked.push(`${method!} ${url}`);
       response.statusCode = url in answers ? 200 : 404;
       response.end(JSON.stringify(answers[url] ?? { code: 404 }));
     });
