@@ -12,7 +12,7 @@ test.serial("the daily commands of the documents work", async (t) => {
     "logs ctl1 nova": /nova-/,
     "ssh ctl1 pcs status": /Online: \[ ctl1 ctl2 ctl3 \]/,
     "ssh ctl1 pcs status resources": /vip-public.*Started ctl/,
-    "config get haproxy.fall": new RegExp(`^${site.lab.cloud.haproxy.fall}$`, "m"),
+    "config get security.tls": /^required$/m,
     "explain keystone-start-ctl2": /keystone-configure|keystone-bootstrap/,
     "certificate request": /BEGIN CERTIFICATE REQUEST/,
     "pulumi stack history": /Status: succeeded/,

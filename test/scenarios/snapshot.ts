@@ -1,6 +1,6 @@
 import test from "ava";
 import { keptServer, tenant } from "../support/kept";
-import { site } from "./support/lab";
+import { site, until } from "./support/lab";
 
 // A snapshot of a server becomes an image.
 
@@ -12,6 +12,9 @@ test.serial("a snapshot of a server becomes an image", async (t) => {
   });
   await guests.isActive(id);
   const image = `/v2/images/${String(made.image_id)}`;
-  t.like(await api.ask("GET", "image", image), { status: "active" });
+  // Glance adds the location in the background.
+  const isActive = async (): Promise<boolean> =>
+    (await api.ask("GET", "image", image)).status === "active";
+  t.true(await until("an active image", isActive, 30));
   await api.remove("image", image);
 });
