@@ -2,17 +2,12 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { foldersUp, ROOT } from "../core/paths";
+import { ifAlive, type Process, processes } from "../core/processes";
 
 /**
  * What a killed Pulumi left running in this project. Each plugin leads a process group, with its local commands or the program, and
  * takes minutes to miss its engine. Steps that have reached a host are left to that host's lock.
  */
-
-interface Process {
-  readonly pid: number;
-  readonly parent: number;
-  readonly group: number;
-}
 
 /** For each signal. Chosen: a script has to remove its mounts. */
 const GRACE_MS = 30_000;
@@ -30,7 +25,7 @@ export async function endOrphans(project = ROOT): Promise<string | undefined> {
   if (plugins.length === 0) return undefined;
   const groups = new Set(plugins.map(({ group }) => group));
   for (const signal of ["SIGTERM", "SIGKILL"]) {
-    for (const { pid } of members(groups)) whileItLives(() => process.kill(pid, signal));
+    for (const { pid } of members(groups)) ifAlive(() => process.kill(pid, signal));
     for (const end = Date.now() + GRACE_MS; Date.now() < end;) {
       if (members(groups).length === 0) return "ended the plugins and commands of a killed pulumi";
       await setTimeout(100);
@@ -68,30 +63,5 @@ function isOrphan(pid: number, project: string): boolean {
     const hex = Number(port).toString(16).toUpperCase().padStart(4, "0");
     return !new RegExp(`:${hex} \\S+ ${LISTEN} `).test(read("net/tcp"));
   };
-  return whileItLives(check) ?? false;
-}
-
-/** Without dead ones that wait for their parent (state Z). None where there is no /proc. */
-function processes(): Process[] {
-  const names = whileItLives(() => fs.readdirSync("/proc")) ?? [];
-  return names
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      const stat = whileItLives(() => fs.readFileSync(`/proc/${name}/stat`, "utf8")) ?? "";
-      const [, state = "Z", parent, group] = /^.*\) (\S) (\d+) (\d+)/s.exec(stat) ?? [];
-      return state === "Z"
-        ? []
-        : { pid: Number(name), parent: Number(parent), group: Number(group) };
-    });
-}
-
-/** Undefined if the process has ended meanwhile, or is another user's. */
-function whileItLives<T>(action: () => T): T | undefined {
-  try {
-    return action();
-  } catch (error) {
-    const { code = "" } = error as NodeJS.ErrnoException;
-    if (["EACCES", "ENOENT", "EPERM", "ESRCH"].includes(code)) return undefined;
-    throw error;
-  }
+  return ifAlive(check) ?? false;
 }
