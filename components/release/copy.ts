@@ -1,4 +1,3 @@
-import * as path from "node:path";
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
@@ -6,7 +5,7 @@ import { scriptCommand } from "../core/paths";
 import { withMachine } from "../core/step";
 import { quoted } from "../core/text";
 import type { Host } from "../hosts/host";
-import { hasOwnLock, lockFile, prefix, shippedLock } from "./environment";
+import { hasOwnLock, lockFromProgram, prefix, shippedLock } from "./environment";
 
 /** Sends the release's environment to a host. The first copy builds it, on the machine that runs Pulumi. */
 export function copyEnvironment(
@@ -15,7 +14,7 @@ export function copyEnvironment(
   options: pulumi.CustomResourceOptions,
 ): pulumi.Resource {
   const lock = hasOwnLock(cloud)
-    ? quoted(path.relative(process.cwd(), lockFile(cloud)))
+    ? quoted(lockFromProgram(cloud))
     : scriptCommand(shippedLock(cloud));
   const limit = `${60 * cloud.timeFactor}m`;
   return new command.local.Command(
