@@ -18,6 +18,7 @@ import { readScript, scriptFile, sortedJson } from "../core/document";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "./host";
+import { supervised } from "./supervisor";
 import { scriptCommand } from "../core/paths";
 import { needsWatchdog } from "../config/fencing";
 import { createdPort, EXTERNAL, ownNetworks } from "../config/layout";
@@ -26,6 +27,8 @@ const GIB = 1024 ** 3;
 
 /** Attempts to reach a host that boots for the first time, up to 5 s apart: 15 minutes, for one without KVM. */
 const BOOT_ATTEMPTS = 180;
+/** For those attempts, and as long for cloud-init. */
+const BOOT_SECONDS = 1800;
 
 /** Resources that the hosts on one hypervisor share. */
 interface Ground {
@@ -240,21 +243,26 @@ export class Libvirt extends pulumi.ComponentResource {
       { deletedWith: domain },
     );
     const access = connection(this.args, host);
+    const work = {
+      name: `libvirt-boot-${host.name}`,
+      seconds: BOOT_SECONDS * cloud.timeFactor,
+      usesRunner: false,
+      awaitsBoot: true,
+    };
     const boot = new command.remote.Command(
-      `libvirt-boot-${host.name}`,
+      work.name,
       {
         connection: { ...access, dialErrorLimit: BOOT_ATTEMPTS },
         create: "sh -s",
         stdin: `# ${spec.disksGiB.vda} GiB, built ${spec.rebuild} times\n${readScript("vm/boot.sh")}`,
         addPreviousOutputInEnv: false,
       },
-      {
+      supervised({ name: host.name, connection: access }, work, {
         parent: this,
         dependsOn: [size],
         deletedWith: domain,
         replaceWith: [domain],
-        customTimeouts: { create: "30m", update: "30m" },
-      },
+      }),
     );
     return {
       ...host,

@@ -50,9 +50,9 @@ class Supervisor {
   private hasGivenUp = false;
 
   private readonly before = new pulumi.ResourceHook("openstack-ha-begin", async ({ name }) => {
-    const { host, watch } = this.commands.get(name)!;
+    const { host, watch, work } = this.commands.get(name)!;
     // The plugin would wait for ever for a port that accepts and stays silent.
-    if (!(await watch.isReady())) throw new Error(`${host} can't be reached`);
+    if (!work.awaitsBoot && !(await watch.isReady())) throw new Error(`${host} can't be reached`);
     this.begin(name);
   });
 

@@ -30,6 +30,8 @@ export interface Work {
   /** For one try, already stretched. */
   readonly seconds: number;
   readonly usesRunner: boolean;
+  /** It waits for a host that boots. So only its time limit ends it. */
+  readonly awaitsBoot?: boolean;
 }
 
 interface Run extends Work {
@@ -116,7 +118,9 @@ export class HostWatch {
   private async watch(signal: AbortSignal): Promise<void> {
     for (;;) {
       await setTimeout(1000 * stretched(PAUSE), undefined, { signal, ref: false });
-      const old = [...this.runs.values()].filter(({ began }) => now() - began > stretched(PAUSE));
+      const old = [...this.runs.values()].filter(
+        ({ awaitsBoot, began }) => !awaitsBoot && now() - began > stretched(PAUSE),
+      );
       if (old.length === 0) continue;
       const { error, isIdle, isSilent } = await this.look(DURING_STEP, signal);
       for (const run of old) run.idleLooks = isIdle && run.usesRunner ? run.idleLooks + 1 : 0;

@@ -141,6 +141,17 @@ test("hosts that hang or die are named, the others finish, and up repairs", asyn
     t.is(fs.readFileSync(site.at(`${name}-last`), "utf8"), "\n", `the last step of ${name}`);
 });
 
+test("a machine that hangs while it boots ends the update at its time limit", async (t) => {
+  const site = await Site.open(t, "new");
+  site.machines.freeze("new");
+  const hosts = { new: { ...site.host("new", []).new!, boot: { command: "true", seconds: 20 } } };
+  const { errors, status } = await site.up({ timeFactor: IMPATIENT, hosts }).ended;
+  t.not(status, 0);
+  t.regex(errors, /expected new to end boot-new within 20 s, got no result\. Fix: /);
+  site.machines.thaw("new");
+  await site.repairs(t, hosts);
+});
+
 test("after another step has failed, a hung host still ends the update", async (t) => {
   const site = await Site.open(t, "frozen", "slow", "failing");
   const hosts = {

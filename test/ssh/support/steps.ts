@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Connection } from "../../../components/access/probe";
 import type { Cloud } from "../../../components/config";
@@ -11,6 +12,7 @@ import { useTimeFactor } from "../../../components/core/time";
 import type { Host } from "../../../components/hosts/host";
 import { installRunner } from "../../../components/hosts/runner";
 import { SharedTexts } from "../../../components/hosts/shared-texts";
+import { supervised } from "../../../components/hosts/supervisor";
 
 // A Pulumi program with the product's runner and steps, and no cloud. It reads steps.json.
 
@@ -26,6 +28,8 @@ export interface HostPlan {
   readonly steps: readonly (string | readonly string[])[];
   /** What the program believes the host gives a step. */
   readonly timeout?: number;
+  /** Instead of steps: a command like the one that waits for a new virtual machine. */
+  readonly boot?: { readonly command: string; readonly seconds: number };
 }
 
 const plan = JSON.parse(fs.readFileSync("steps.json", "utf8")) as Plan;
@@ -35,7 +39,7 @@ const parent = new pulumi.ComponentResource("test:index:Steps", "steps");
 const shared = new SharedTexts({} as Cloud, new Library([], ""), () => parent);
 const limits = connectionDefaults({ timeFactor: 1 });
 
-for (const [name, { connection, steps, timeout = 600 }] of Object.entries(plan.hosts)) {
+for (const [name, { boot, connection, steps, timeout = 600 }] of Object.entries(plan.hosts)) {
   const { proxy } = connection;
   const host = {
     name,
@@ -46,6 +50,17 @@ for (const [name, { connection, steps, timeout = 600 }] of Object.entries(plan.h
     step: { service: `demo${i}`, stage: "start", host: name, timeout: 600 },
     script,
   });
+  if (boot) {
+    const work = {
+      name: `boot-${name}`,
+      seconds: boot.seconds,
+      usesRunner: false,
+      awaitsBoot: true,
+    };
+    const inputs = { connection: host.connection, create: boot.command };
+    new command.remote.Command(work.name, inputs, supervised(host, work, { parent }));
+    continue;
+  }
   let last: pulumi.Resource = installRunner(host, journal, shared, parent);
   for (const [i, each] of steps.entries()) {
     const stdin =
