@@ -173,7 +173,10 @@ test("the commands see a cloud that is defined in code, and don't edit it", asyn
   await site.run('eval "$(./cloud env)"; echo text | pulumi config set --secret token');
   const own = 'import { Config } from "@pulumi/pulumi";\nnew Config().requireSecret("token");\n';
   site.write("index.ts", own + programOfGuide("Pass the options as arguments"));
-  t.regex(await site.run("./cloud preview"), /\+ keystone-start {2}ctl1 ctl2 ctl3$/m);
+  const preview = await site.run("./cloud preview");
+  // The program names neither a release nor TLS, and gets what init writes.
+  for (const step of ["keystone-start", "release-install", "tls-proxy-start"])
+    t.regex(preview, new RegExp(`\\+ ${step} +ctl1 ctl2 ctl3$`, "m"));
   const edit = await site.attempt("./cloud config set haproxy.fall 3");
   t.is(edit.status, 2);
   t.regex(edit.said, /arguments of OpenStackCloud/);
