@@ -12,6 +12,8 @@ missing_packages() {
   {
     for tool in "${TOOLS[@]}"; do command -v "${tool%%:*}" >/dev/null || echo "${tool##*:}"; done
     [[ -e $KEYRING ]] || echo debian-archive-keyring
+    # For OpenStack's environment. Debian packs this part of Python apart.
+    python3 -c 'import ensurepip' 2>/dev/null || echo python3-venv
   } | sort -u
 }
 

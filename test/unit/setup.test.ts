@@ -4,7 +4,8 @@ import test from "ava";
 import { collect } from "../../components/core/process";
 import { temporaryFolder } from "./support/runner";
 
-// What the machine of a lab lacks is installed, with a double for apt-get: a machine that has everything but jq and mmdebstrap.
+// What the machine of a lab lacks is installed, with a double for apt-get: a machine that has everything but jq, mmdebstrap and
+// Python's venv.
 
 const SCRIPTS = path.join(__dirname, "../../scripts");
 const FOLDERS = ["/bin", "/sbin", "/usr/bin", "/usr/sbin"];
@@ -18,8 +19,9 @@ asRoot(
     const programs = path.join(folder, "programs");
     const log = path.join(folder, "apt");
     fs.mkdirSync(programs);
-    const missing = ["apt-get", "jq", "mmdebstrap"];
+    const missing = ["apt-get", "jq", "mmdebstrap", "python3"];
     const taken = new Set(missing);
+    fs.symlinkSync("/bin/false", path.join(programs, "python3"));
     for (const each of FOLDERS.filter((name) => fs.existsSync(name))) {
       for (const name of fs.readdirSync(each)) {
         if (!taken.has(name)) fs.symlinkSync(path.join(each, name), path.join(programs, name));
@@ -39,6 +41,7 @@ sleep 1
 for each in "$@"; do
   case $each in
   -* | install | debian-archive-keyring) ;;
+  python3-venv) ln -sf /bin/true "${programs}/python3" ;;
   *) ln -sf "$([[ $each == jq ]] && echo /usr/bin/jq || echo /bin/true)" "${programs}/$each" ;;
   esac
 done
@@ -63,6 +66,7 @@ done
     t.regex(build, /suite: expected .* correct GUEST_SPEC/);
     const installs = fs.readFileSync(log, "utf8").match(/^.*\bmmdebstrap\b.*$/gm);
     t.is(installs?.length, 1, fs.readFileSync(log, "utf8"));
+    t.regex(fs.readFileSync(log, "utf8"), / python3-venv$/m);
     const again = await run("guest/build");
     t.regex(again, /^error: guest: suite: expected .*\n$/, "nothing else where nothing is missing");
   },
