@@ -21,8 +21,11 @@ import { backup, bucket, dnsName, loadBalancer, share, type Works } from "./supp
 
 const THINGS = { dnsName, loadBalancer, bucket, share, backup };
 
-// A test below adds the other services.
-test.before(() => need({ ...withComputeHosts(2), services: ["barbican"] }));
+test.before(() => {
+  // A test below adds them.
+  const services = withServices("barbican").services.filter((name) => !ADDED.includes(name));
+  return need({ ...withComputeHosts(2), services });
+});
 
 test.serial("one controller imports the image that another has received", async (t) => {
   const { api } = await member();

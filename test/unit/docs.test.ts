@@ -113,7 +113,7 @@ test("config.schema.json describes the stack files for editors", (t) => {
   isCurrent(t, "config.schema.json", stackFileSchema("openstack-ha"));
 });
 
-test("docs/topology.svg shows the dev stack", (t) => {
+test("docs/topology.svg shows the lab five", (t) => {
   isCurrent(t, "docs/topology.svg", topologySvg(cloud));
 });
 

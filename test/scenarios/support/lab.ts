@@ -66,7 +66,7 @@ export async function need(changes: Options): Promise<void> {
 const options = (): Options => optionsOf(fs.readFileSync(site.config, "utf8"));
 
 /** The lab's optional services, and these. */
-export const withServices = (...names: readonly string[]): Options => ({
+export const withServices = (...names: readonly string[]): { services: string[] } => ({
   services: [...new Set([...((options().services ?? []) as string[]), ...names])].sort(),
 });
 
