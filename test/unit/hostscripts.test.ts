@@ -20,6 +20,8 @@ function room(t: ExecutionContext): Room {
     `case $1 in
 is-active | is-enabled) [[ ! -e ${made.at("host")}/stopped-\${*: -1} ]] ;;
 disable) shift; for each in "$@"; do [[ $each == -* ]] || : >${made.at("host")}/stopped-$each; done ;;
+is-failed) [[ -e ${made.at("host")}/stopped-\${*: -1} && -e ${made.at("host")}/fails-\${*: -1} ]] ;;
+reset-failed) rm -f ${made.at("host")}/fails-\${*: -1} ;;
 show) echo no ;;
 esac
 `,
@@ -475,6 +477,18 @@ serial(
     t.regex(said(await r.apply(document)), /^unchanged/);
   },
 );
+
+serial("a drained host has no failed unit, also if nova-compute ends by a signal", async (t) => {
+  const r = nova(t, []);
+  r.write("host/fails-nova-compute.service", "");
+  const document = await drainStep(r);
+  t.regex(
+    said(await r.apply(document)),
+    /stopped nova-compute.service, reset nova-compute.service/,
+  );
+  t.false(fs.existsSync(r.at("host/fails-nova-compute.service")));
+  t.regex(said(await r.apply(document)), /^unchanged/);
+});
 
 serial("a guest that somebody starts while its host is drained is not started twice", async (t) => {
   const r = nova(t, [["b2", "ERROR"]]);

@@ -155,6 +155,10 @@ units_stopped() {
     if systemctl is-active --quiet "$unit" || systemctl is-enabled --quiet "$unit" 2>/dev/null; then running+=("$unit"); fi
   done
   ((${#running[@]} == 0)) || change "stopped ${running[*]}" stop_units "${running[@]}"
+  # nova-compute ends by a signal if its shutdown takes too long. The host would then count as unhealthy.
+  for unit in "$@"; do
+    ! systemctl is-failed --quiet "$unit" || change "reset $unit" systemctl reset-failed "$unit"
+  done
 }
 
 nova_api >"$STEP_DIR/reason" || fail "cannot ask Nova for the servers on $STEP_HOST: $(<"$STEP_DIR/reason")"
