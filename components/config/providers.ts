@@ -64,7 +64,7 @@ export function checkProviders(candidate: Candidate, report: Report, warn: Repor
   checkNames("physicalNetworks", physicalNetworks, "physical network", report);
   checkNames("providerNetworks", providerNetworks, "provider network", report);
   for (const [i, each] of physicalNetworks.entries())
-    checkPhysical(`physicalNetworks[${i}]`, each, candidate, report);
+    checkPhysical(`physicalNetworks[${i}]`, each, candidate, report, warn);
   for (const [i, each] of providerNetworks.entries()) {
     const path = `providerNetworks[${i}]`;
     checkProvider(path, each, providerNetworks.slice(0, i), shape, report);
@@ -96,6 +96,7 @@ function checkPhysical(
   physical: PhysicalNetwork,
   { hosts, settings }: Candidate,
   report: Report,
+  warn: Report,
 ): void {
   const { backend, networks, neutron, providerNetworks = [] } = settings;
   const { name, onCompute, tenantVlans } = physical;
@@ -134,6 +135,12 @@ function checkPhysical(
       `${path}.tenantVlans`,
       `a project would get the VLAN of the ${own} network`,
       "choose another range",
+    );
+  if (tenantVlans && neutron?.distributedFloatingIps)
+    warn(
+      `${path}.tenantVlans`,
+      "with distributed floating IPs, port forwarding doesn't reach servers in these VLANs",
+      "remove one of the two options if your users forward ports",
     );
   const floats =
     name === EXTERNAL ||

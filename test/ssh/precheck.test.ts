@@ -77,7 +77,7 @@ async function start(name: string, authorized: string): Promise<number> {
   return port;
 }
 
-/** A BMC with one system, for the right password only. */
+/** A BMC with one system, for the right password only. Like iLO 4, it wants a final slash, and names its own path last. */
 async function redfishServer(address: string): Promise<Server> {
   const pair = ["-keyout", at("bmc.key"), "-out", at("bmc.pem")];
   execFileSync(
@@ -90,11 +90,11 @@ async function redfishServer(address: string): Promise<Server> {
   );
   const system = "/redfish/v1/Systems/1";
   const pages: Record<string, object> = {
-    "/redfish/v1/Systems": {
-      "@odata.id": "/redfish/v1/Systems",
+    "/redfish/v1/Systems/": {
       Members: [{ "@odata.id": system }],
+      links: { self: { href: "/redfish/v1/Systems/" } },
     },
-    [system]: {
+    [`${system}/`]: {
       PowerState: "On",
       SerialNumber: "SN12",
       UUID: "00112233-4455-6677-8899-AABBCCDDEEFF",
@@ -105,7 +105,8 @@ async function redfishServer(address: string): Promise<Server> {
     { cert: readFileSync(at("bmc.pem")), key: readFileSync(at("bmc.key")) },
     ({ headers, url = "" }, answer) => {
       const page = headers.authorization === login ? pages[url] : undefined;
-      answer.writeHead(page ? 200 : 401).end(JSON.stringify(page ?? {}));
+      if (url.endsWith("/")) answer.writeHead(page ? 200 : 401).end(JSON.stringify(page ?? {}));
+      else answer.writeHead(308, { location: `${url}/` }).end();
     },
   );
   await new Promise<void>((done) => server.listen(0, address, done));

@@ -98,7 +98,16 @@ test("the precheck reads sysfs, and names what a group lacks", (t) => {
     "0000:3b:00.0/vendor": "0x10de",
     "0000:3b:00.0/device": "0x20b5",
     "0000:3b:00.0/sriov_totalvfs": "16",
-    "0000:3b:00.0/iommu_group": "",
+    "0000:3b:00.0/iommu_group/devices/0000:3a:00.0/class": "0x060400",
+    "0000:af:00.0/vendor": "0x10de",
+    "0000:af:00.0/device": "0x2204",
+    "0000:af:00.0/iommu_group/devices/0000:af:00.1/class": "0x040300",
+    "0000:d9:00.0/vendor": "0x144d",
+    "0000:d9:00.0/device": "0xa808",
+    "0000:d9:00.0/iommu_group/type": "DMA",
+    "0000:d9:00.0/nvme/nvme7c7n1/size": "0",
+    "drivers/pcieport/bind": "",
+    "drivers/snd_hda_intel/bind": "",
     "0000:5e:00.0/vendor": "0x8086",
     "0000:5e:00.0/device": "0x1521",
     "0000:5e:00.0/net/eno1/flags": "0x1003",
@@ -110,11 +119,18 @@ test("the precheck reads sysfs, and names what a group lacks", (t) => {
   }
   fs.mkdirSync(path.join(sysfs, "class"));
   fs.symlinkSync("../bus/pci/devices/0000:5e:00.0/net", path.join(sysfs, "class/net"));
+  const devices = path.join(sysfs, "bus/pci/devices");
+  fs.symlinkSync(`${devices}/0000:d9:00.0/nvme`, path.join(sysfs, "block"));
+  for (const [device, driver] of [
+    ["0000:3b:00.0/iommu_group/devices/0000:3a:00.0", "pcieport"],
+    ["0000:af:00.0/iommu_group/devices/0000:af:00.1", "snd_hda_intel"],
+  ] as const)
+    fs.symlinkSync(`${sysfs}/drivers/${driver}`, `${devices}/${device}/driver`);
 
-  const found = (group: object, changes?: Options): string[] => {
+  const found = (group: object, changes?: Options, disks = ""): string[] => {
     const cloud = cloudWith(group, changes);
     const host = cloud.hosts[3]!;
-    const script = `set -u; section() { echo "@@ $1"; }; systemctl() { :; }
+    const script = `set -u; section() { echo "@@ $1"; }; systemctl() { :; }; wipefs() { :; }; DISKS=(${disks})
       timeout() { echo "<model usable='yes' vendor='Intel'>Nehalem</model>"; echo "<model usable='no'>EPYC</model>"; }
       ${hardwareScript(cloud, host)}section end`;
     const printed = execFileSync("bash", ["-c", script], { env: { ...process.env, SYSFS: sysfs } });
@@ -143,6 +159,12 @@ test("the precheck reads sysfs, and names what a group lacks", (t) => {
     found({ pciDevices: [{ alias: "nic", id: "8086:1521" }] }).join(),
     /^no IOMMU .*,0000:5e:00.0 is its eno1/,
   );
+  t.deepEqual(found({ pciDevices: [{ alias: "rtx", id: "10de:2204" }] }), [
+    "0000:af:00.0 shares its IOMMU group with 0000:af:00.1 (driver snd_hda_intel), so no server would start with it",
+  ]);
+  const nvme = { pciDevices: [{ alias: "nvme", id: "144d:a808" }] };
+  t.deepEqual(found(nvme, {}, "/dev/nvme6n1"), []);
+  t.regex(found(nvme, {}, "/dev/nvme7n1").join(), /^0000:d9:00.0 is its nvme7n1/);
   t.regex(
     found({ hugePages: { count: 59 } }).join(),
     /^expected 59 huge pages of 1024 MiB, got \d+ of/,

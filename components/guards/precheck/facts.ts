@@ -73,6 +73,8 @@ export interface Hardware {
   /** Devices with the ids of its groups. */
   readonly pci: readonly (Readonly<Record<"address" | "id" | "type" | "usedAs", string>> & {
     readonly iommu: boolean;
+    /** `ADDRESS=DRIVER` of the others in its IOMMU group that the host uses. */
+    readonly neighbours: readonly string[];
   })[];
 }
 
@@ -232,8 +234,11 @@ function hardware(rows: (section: string) => readonly string[]): Hardware {
     models: rows("cpu-models"),
     pages: { sizeMiB, count },
     pci: rows("pci").map((line) => {
-      const [address = "", id = "", type = "", iommu, usedAs = ""] = line.split(" ");
-      return { address, id, type, iommu: iommu === "yes", usedAs };
+      const [address = "", id = "", type = "", iommu, used = "-", ...neighbours] = line
+        .trim()
+        .split(" ");
+      const usedAs = used === "-" ? "" : used;
+      return { address, id, type, iommu: iommu === "yes", neighbours, usedAs };
     }),
   };
 }

@@ -185,6 +185,9 @@ function ipmiCommand(cloud: Cloud, { address, cipher, port, user }: Bmc): string
   ].join("\n");
 }
 
+/** iLO 4 redirects each path to one with a final slash. curl gives the password to no other host. */
+const FOLLOW = "--location --max-redirs 3 --proto-redir =https";
+
 /** The last of its systems, which is the one that fence_redfish switches. */
 function redfishCommand(cloud: Cloud, { address, authority, port, user }: Bmc): string {
   return [
@@ -194,9 +197,9 @@ function redfishCommand(cloud: Cloud, { address, authority, port, user }: Bmc): 
       : []),
     // In a file of curl's, both are special.
     `password=$(printf %s "$password" | sed 's/["\\\\]/\\\\&/g')`,
-    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user.replace(/["\\]/g, "\\$&"))} "$password" | curl -fsS${authority ? ' --cacert "$ca"' : "k"} -m ${answerSeconds(cloud)} -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
+    `ask() { printf 'user = "%s:%s"\\n' ${quoted(user.replace(/["\\]/g, "\\$&"))} "$password" | curl ${FOLLOW} -fsS${authority ? ' --cacert "$ca"' : "k"} -m ${answerSeconds(cloud)} -K - "${redfishUrl(address, port)}$1" 2>&1; }`,
     `systems=$(ask /redfish/v1/Systems) || { echo "$systems"; exit 0; }`,
-    `ask "$(printf %s "$systems" | grep -o '/redfish/v1/Systems/[^"]*' | tail -n 1)"; exit 0`,
+    `ask "$(printf %s "$systems" | grep -o '/redfish/v1/Systems/[^"][^"]*' | tail -n 1)"; exit 0`,
   ].join("\n");
 }
 

@@ -91,7 +91,12 @@ function judgeDevice({ addresses, id, type }: PciDevice, { pci }: Hardware, add:
       `no IOMMU isolates ${id}`,
       `enable VT-d or AMD-Vi in the firmware. With Intel, ${boot("intel_iommu=on")}`,
     );
-  for (const { address, usedAs } of found) {
+  for (const { address, neighbours, usedAs } of found) {
+    if (neighbours.length > 0)
+      add(
+        `${address} shares its IOMMU group with ${neighbours.map((each) => each.replace(/=(.*)/, " (driver $1)")).join(", ")}, so no server would start with it`,
+        `use another slot. If the host doesn't need those, ${boot("vfio-pci.ids=VENDOR:PRODUCT")}`,
+      );
     if (usedAs)
       add(
         `${address} is its ${usedAs}, which a server would take away with all its data or traffic`,

@@ -49,6 +49,7 @@ export const base: Service = {
           ...slowStarts(target.cloud),
           [OWN_UNITS]: { content: lines(...ownUnits(target)) },
           "/etc/hosts": { content: etcHosts(target.cloud) },
+          ...powerButton(target),
 
           "/etc/sysctl.d/90-openstack-ha.conf": {
             // A container has its machine's kernel.
@@ -62,7 +63,11 @@ export const base: Service = {
         ...(target.cloud.timeFactor === 1 ? { absent: [SLOW_STARTS] } : {}),
         ...withParams(check(target.cloud, target.host), securityParams(target.cloud)),
         ...(offersTls(target.cloud) && { directories: { [SYSTEM_TRUST]: { purge: true } } }),
-        script: [...(offersTls(target.cloud) ? ["base/trust.sh"] : []), "base/configure.sh"],
+        script: [
+          ...(offersTls(target.cloud) ? ["base/trust.sh"] : []),
+          ...(POWER_BUTTON in powerButton(target) ? ["base/power-button.sh"] : []),
+          "base/configure.sh",
+        ],
       }),
     },
   },
@@ -79,6 +84,15 @@ function securityParams(cloud: Cloud): StepContent["params"] {
     }),
     ...(rotation && { rotation }),
   };
+}
+
+const POWER_BUTTON = "/etc/systemd/logind.conf.d/90-openstack-ha.conf";
+
+/** To fence a server, some BMCs press its power button. logind would begin a clean shutdown, which takes long, or for ever on a hung host. */
+function powerButton({ cloud, host }: Target): ServiceFiles {
+  if (cloud.backend !== "inventory" || !cloud.hosts.find(({ name }) => name === host.name)?.bmc)
+    return {};
+  return { [POWER_BUTTON]: { content: lines("[Login]", "HandlePowerKey=ignore") } };
 }
 
 /** For all services. It sorts after their own drop-ins. */
