@@ -35,7 +35,9 @@ const receiver = z.strictObject({
     "is not a URL without a password",
     "write one with http or https, or leave it out and set the receiver's secret",
   )
-    .describe("For webhook and heartbeat. Default: the receiver's secret.")
+    .describe(
+      "For webhook and heartbeat. Default: the receiver's secret. For pagerduty: its Events API, such as that of the EU. Default: that of the US.",
+    )
     .optional(),
   to: z.array(mailbox).min(1).describe("For email: the recipients.").optional(),
   from: mailbox.describe("For email: the sender.").optional(),
@@ -50,7 +52,14 @@ const receiver = z.strictObject({
   user: oneLine
     .describe("For email: the account, whose password is the receiver's secret. Default none.")
     .optional(),
-  tls: flag(true).describe("For email: whether the server has to offer STARTTLS. Default true."),
+  hello: text(/^[\w.-]+$/, "is not a host name", "write one such as cloud.example.org")
+    .describe(
+      "For email: the name with which controllers greet the server. Default: the sender's domain.",
+    )
+    .optional(),
+  tls: flag(true).describe(
+    "For email: whether the server has to offer STARTTLS. Port 465 always has TLS. Default true.",
+  ),
 });
 
 const monitoring = z

@@ -48,25 +48,38 @@ function route({ name, severity, type }: Receiver): object {
     type === "heartbeat"
       ? { matchers: ["alertname = Heartbeat"], repeat_interval: "1m" }
       : { matchers: [`severity =~ "critical|${severity}"`] };
-  return { receiver: name, ...which, continue: true };
+  // A group is one incident there, which pages only once. With "...", each alert is a group.
+  const apart = type === "pagerduty" && { group_by: ["..."] };
+  return { receiver: name, ...which, ...apart, continue: true };
 }
 
 function delivery(receiver: Receiver): object {
-  const { from, server, tls, to, type, url, user } = receiver;
+  const { from, hello, server, tls, to, type, url, user } = receiver;
   const file = `${SECRETS}/${receiverSecret(receiver) ?? ""}`;
   const resolved = { send_resolved: type !== "heartbeat" };
   switch (type) {
     case "email": {
       const login = user && { auth_username: user, auth_password_file: file };
-      return {
-        email_configs: [
-          { to: to?.join(), from, smarthost: server, require_tls: tls, ...login, ...resolved },
-        ],
+      const connection = {
+        smarthost: server,
+        // Strict relays refuse Alertmanager's own, localhost.
+        hello: hello ?? from!.split("@")[1],
+        // It means STARTTLS. At this port, Alertmanager begins with TLS.
+        require_tls: tls && !server!.endsWith(":465"),
       };
+      return { email_configs: [{ to: to?.join(), from, ...connection, ...login, ...resolved }] };
     }
     case "pagerduty":
       return {
-        pagerduty_configs: [{ routing_key_file: file, severity: "{{ .CommonLabels.severity }}" }],
+        pagerduty_configs: [
+          {
+            description:
+              "{{ .CommonLabels.cloud }}: {{ or .CommonAnnotations.summary .CommonLabels.alertname }}",
+            routing_key_file: file,
+            severity: "{{ .CommonLabels.severity }}",
+            ...(url && { url }),
+          },
+        ],
       };
     case "slack": {
       const text =
