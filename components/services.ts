@@ -1,5 +1,6 @@
 import { type Cloud, hostsWith } from "./config";
 import { optionalServices } from "./config/catalogue";
+import { acme } from "./ha/acme/acme";
 import { haproxy } from "./ha/haproxy/haproxy";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
 import { tlsProxy } from "./ha/tls-proxy/tls-proxy";
@@ -62,6 +63,7 @@ const ALL = {
   mariadb,
   rabbitmq,
   memcached,
+  acme,
   keystone,
   ldap,
   openid,

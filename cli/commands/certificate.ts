@@ -83,6 +83,9 @@ function authorityRequest(cloud: Cloud, secrets: StackSecrets): string {
   );
 }
 
+const endsSoon = ({ validFrom, validTo }: X509Certificate): boolean =>
+  isDue(new Date(validTo), new Date(validFrom));
+
 /** Changes the stack's files, and no host. */
 async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promise<void> {
   const { security, stack, tls } = cloud;
@@ -100,7 +103,7 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
     const key = certificateKey(cloud, secrets)!;
     const isStandIn =
       present.issuer === present.subject || !present.checkPrivateKey(createPrivateKey(key));
-    if (force || isStandIn || isDue(new Date(present.validTo))) {
+    if (force || isStandIn || endsSoon(present)) {
       const request = openssl(
         ["req", "-new", "-subj", `/CN=${tls.name}`, "-addext", `subjectAltName=DNS:${tls.name}`],
         key,
@@ -113,7 +116,7 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
           "Set tls.authority to your CA's certificate. For a public CA: ./cloud config unset tls.authority",
         );
     }
-  } else if (tls && isDue(new Date(new X509Certificate(tls.certificate).validTo))) {
+  } else if (tls && endsSoon(new X509Certificate(tls.certificate))) {
     console.error(
       forThisStack(
         "warning: tls.certificate is due. Fix: ./cloud certificate request, or set tls.acme",

@@ -1,4 +1,3 @@
-import { X509Certificate } from "node:crypto";
 import { needHostFiles } from "../../components/access/ssh";
 import { cloudNotices, noticeLines } from "../operations/notices";
 import { stackCloud } from "../project/stack";
@@ -8,7 +7,8 @@ import { some } from "../../components/core/text";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM } from "../program";
 
-const WEEK_MS = 7 * 24 * 3600 * 1000;
+/** Topics of notices that count like a failed check. */
+const URGENT = ["backup", "expiry"];
 
 interface Options {
   readonly all?: boolean;
@@ -31,9 +31,6 @@ export async function run(stack: string, { all, json, wait }: Options): Promise<
     });
   for (const line of noticeLines(notices, all)) (json ? console.error : console.log)(line);
   console.log(json ? JSON.stringify(health, null, 1) : healthTable(cloud, health, { all }));
-  const ends = cloud.tls && new X509Certificate(cloud.tls.certificate).validTo;
-  const isOld = ends !== undefined && Date.parse(ends) < Date.now() + WEEK_MS;
-  if (isOld) console.error(`the certificate of the public VIP ends on ${ends}. Fix: renew it`);
-  const lacksBackup = notices.some(({ topic }) => topic === "backup");
-  return isOld || lacksBackup || sick.length > 0 ? FOUND_PROBLEM : 0;
+  const isUrgent = notices.some(({ topic }) => URGENT.includes(topic));
+  return isUrgent || sick.length > 0 ? FOUND_PROBLEM : 0;
 }

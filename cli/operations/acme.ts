@@ -3,10 +3,11 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../components/config";
+import { acmeSecret } from "../../components/config/given-secrets";
 import { collect } from "../../components/core/process";
 import { printable } from "../../components/core/text";
 import { LETS_ENCRYPT } from "../../components/core/url";
-import { tlsKey } from "../../components/secrets";
+import { plainSecret, tlsKey } from "../../components/secrets";
 import { derivationKey } from "../../components/secrets/derive";
 
 /** Gets a certificate from the CA of `tls.acme`, by lego. HAProxy answers the CA's question by itself, so no host changes. */
@@ -16,7 +17,10 @@ export async function orderCertificate(
   request: string,
 ): Promise<string> {
   const { acme, name } = cloud.tls!;
-  const { directory = LETS_ENCRYPT, dns, email } = acme!;
+  const { directory = LETS_ENCRYPT, dns, email, variables } = acme!;
+  const given = variables.map(
+    (each) => [each, plainSecret(cloud, secrets, acmeSecret(each))] as const,
+  );
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-acme-"));
   try {
     const keys = path.join(
@@ -41,14 +45,18 @@ export async function orderCertificate(
     const { status, stderr } = await collect(
       "env",
       ["lego", ...flags.map((flag) => `--${flag}`), "run"],
-      { timeout: 900_000 },
+      { env: { ...process.env, ...Object.fromEntries(given) }, timeout: 900_000 },
     );
     if (status === 127)
       throw new Error("expected lego on this machine, got none. Fix: sudo apt-get install lego");
     if (status === 0)
       return fs.readFileSync(path.join(folder, "certificates", `${name}.crt`), "utf8");
+    if (stderr.includes("unrecognized DNS provider"))
+      throw new Error(
+        `tls.acme.dns: this lego has no provider ${dns!}. Debian's lacks many that its help lists. Fix: put lego's own build of version 4 at /usr/local/bin/lego, here and on the controllers`,
+      );
     const fix = dns
-      ? `set the variables of \`lego dnshelp -c ${dns}\``
+      ? `list the variables of \`lego dnshelp -c ${dns}\` in tls.acme.variables, and set their secrets`
       : `run ./cloud up first, and let the CA reach port 80 of ${name}`;
     throw new Error(
       `expected a certificate for ${name}, got: ${printable(stderr.trim().split("\n").at(-1)!)}. Fix: ${fix}`,

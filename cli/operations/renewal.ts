@@ -7,9 +7,10 @@ import { writeOption } from "../project/stack-edit";
 
 export { renewedUntil } from "../../components/config/security";
 
-/** Two weeks before the warnings begin, so that a weekly job comes first. */
-export function isDue(end: Date): boolean {
-  return end.getTime() - Date.now() < (ENOUGH_DAYS + 14) * 86_400_000;
+/** Two weeks before the warnings begin, so that a weekly job comes first. One with a short life is due after half of it. */
+export function isDue(end: Date, start = new Date(0)): boolean {
+  const half = (end.getTime() - start.getTime()) / 2;
+  return end.getTime() - Date.now() < Math.min(half, (ENOUGH_DAYS + 14) * 86_400_000);
 }
 
 /** Writes down what a new cloud gets, such as TLS and the newest release, for all that read the stack without its state. */

@@ -7,11 +7,13 @@ export function backendSecret(backend: string, option: string): string {
   return `volume-${backend}-${hyphenated(option)}`;
 }
 
+export const acmeSecret = (variable: string): string => `acme-dns-${hyphenated(variable)}`;
+
 export type Receiver = Cloud["monitoring"]["receivers"][number];
 
 /** Undefined if the stack file says all. */
 export function receiverSecret({ name, type, url, user }: Receiver): string | undefined {
-  return (type === "email" ? user : !url) ? `alert-${name}` : undefined;
+  return (type === "email" ? user : type === "pagerduty" || !url) ? `alert-${name}` : undefined;
 }
 
 export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
@@ -20,6 +22,8 @@ interface Users extends Partial<
   Pick<Cloud, "backup" | "ldap" | "monitoring" | "openid" | "volumeBackends">
 > {
   readonly ceph?: Pick<Cloud["ceph"], "external">;
+  readonly tls?:
+    { readonly acme?: { readonly variables: readonly string[] } | undefined } | undefined;
 }
 
 /** Those that a cloud needs, besides the passwords of BMCs. */
@@ -29,9 +33,11 @@ export function givenSecrets({
   ldap,
   monitoring,
   openid,
+  tls,
   volumeBackends = [],
 }: Users): string[] {
   return [
+    ...(tls?.acme?.variables ?? []).map(acmeSecret),
     ...(ceph?.external ? CEPH_KEYS : []),
     ...(backup?.accessKey ? ["backup-bucket"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),

@@ -74,8 +74,8 @@ export function findSecret(
 export function rotatableNames(hosts: readonly string[]): string[] {
   return Object.entries(secretCatalogue)
     .filter(
-      ([, { fixed, given, kind, of }]) =>
-        !fixed && !given && of === undefined && kind !== "certificate",
+      ([, { fixed, formOf, given, kind, of }]) =>
+        !fixed && !given && (of ?? formOf) === undefined && kind !== "certificate",
     )
     .flatMap(([name, { per }]) => {
       if (per === "host") {

@@ -2,6 +2,7 @@ import { isIPv4 } from "node:net";
 import { formatPath } from "./errors";
 import { oneLine } from "./primitives";
 import type { Candidate, Report } from "./rules";
+import { controllersRenew } from "./security";
 import { read } from "./tls";
 
 /** Text that would become another option or section in a host's file. */
@@ -76,6 +77,12 @@ export function checkSecurity(
       "a cloud without the dashboard has no port 80",
       "set your DNS provider",
       { unfinished: true },
+    );
+  if (tls?.acme && !controllersRenew(tls.acme))
+    warn(
+      "tls.acme.variables",
+      "is missing, so the controllers can't renew the certificate",
+      `list those that \`lego dnshelp -c ${tls.acme.dns!}\` requires`,
     );
 
   if (!ceph?.encrypt) return;

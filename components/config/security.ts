@@ -78,5 +78,27 @@ export const acme = z
         "Prove the name through this DNS provider of lego. Default: by port 80 of the public VIP.",
       )
       .optional(),
+    variables: z
+      .array(
+        text(
+          /^[A-Z][A-Z0-9_]*$/,
+          "is not a variable of lego",
+          "choose from `lego dnshelp -c PROVIDER`",
+          (name) => name.toUpperCase(),
+        ),
+      )
+      .meta({
+        description:
+          "The variables that `dns` needs. Their values are secrets: that of GANDIV5_API_KEY is acme-dns-gandiv5-api-key. Default none.",
+        examples: [["GANDIV5_API_KEY"]],
+      })
+      .default([]),
   })
-  .describe("How `./cloud certificate renew` gets the certificate.");
+  .describe("Where the certificate comes from. The controllers renew it.");
+
+/** With a DNS provider whose variables are only in the operator's environment, they can't. */
+export function controllersRenew(
+  given: { readonly dns?: string | undefined; readonly variables: readonly string[] } | undefined,
+): boolean {
+  return given !== undefined && (given.dns === undefined || given.variables.length > 0);
+}

@@ -63,6 +63,8 @@ export interface SecretEntry {
   readonly early?: true;
   /** The family whose public halves these are; they have its versions. */
   readonly of?: string;
+  /** It is another form of this secret, and has its versions. */
+  readonly formOf?: string;
 }
 
 /** A service's account in Keystone and the one in the database. */

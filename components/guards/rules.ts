@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import type { StepDocument } from "../core/document";
 import type { HostConfig } from "../config/cloud";
+import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../ha/haproxy/tls";
 
 /**
  * What an operator's configuration may do, and should know about. `components/config/semantics.ts` refuses what can never work.
@@ -28,16 +29,19 @@ export interface Rule {
 }
 
 const DAY_MS = 24 * 3600 * 1000;
-/** Let's Encrypt advises to renew a certificate that early. */
+/** Time to get a certificate signed and reviewed. Chosen. */
 export const ENOUGH_DAYS = 30;
 
 function certificate({ documents }: Judged): { from: number; until: number } | undefined {
-  const file = documents
-    .map(({ files }) => files?.["/etc/haproxy/certs/public.pem"])
-    .find((each) => each !== undefined);
+  const [own, first] = [PUBLIC_CERTIFICATE, STACKS_CERTIFICATE].map((path) =>
+    documents.map(({ files }) => files?.[path]).find((each) => each !== undefined),
+  );
+  const file = own ?? first;
   if (file === undefined) return undefined;
-  const { validFrom, validTo } = new X509Certificate(file.content);
-  return { from: Date.parse(validFrom), until: Date.parse(validTo) };
+  const { issuer, subject, validFrom, validTo } = new X509Certificate(file.content);
+  // The controllers have a younger one by the time that it ends.
+  const isRenewed = first !== undefined && issuer !== subject;
+  return { from: Date.parse(validFrom), until: isRenewed ? Infinity : Date.parse(validTo) };
 }
 
 function ownTls({ documents }: Judged): { days: number; tls?: string } {
@@ -179,7 +183,7 @@ export const RULES: readonly Rule[] = [
   {
     name: "certificate-in-date",
     severity: "mandatory",
-    demand: "The certificate of the public APIs is valid today.",
+    demand: "The certificate of the public APIs is valid today, unless the controllers renew it.",
     reason: "Clients refuse an expired one.",
     fix: "renew it (`./cloud certificate request`) and save it in the file of tls.certificate",
     find: (plan) => {
@@ -192,14 +196,15 @@ export const RULES: readonly Rule[] = [
   {
     name: "certificate-lasts",
     severity: "advisory",
-    demand: `The certificate of the public APIs is valid for ${ENOUGH_DAYS} more days.`,
+    demand: `The certificate of the public APIs is valid for ${ENOUGH_DAYS} more days or a third of its life, unless the controllers renew it.`,
     reason: "A renewal on the last day leaves no time for mistakes.",
     fix: "renew it (`./cloud certificate request`) and save it in the file of tls.certificate",
     find: (plan) => {
-      const { until } = certificate(plan) ?? { until: Infinity };
+      const { from, until } = certificate(plan) ?? { from: 0, until: Infinity };
       const left = (until - Date.now()) / DAY_MS;
-      return left >= 0 && left < ENOUGH_DAYS
-        ? [`tls.certificate: expected ${ENOUGH_DAYS} more days, but it ends on ${day(until)}`]
+      const enough = Math.min(ENOUGH_DAYS, Math.floor((until - from) / DAY_MS / 3));
+      return left >= 0 && left < enough
+        ? [`tls.certificate: expected ${enough} more days, but it ends on ${day(until)}`]
         : [];
     },
   },

@@ -5,9 +5,9 @@ import {
   certificatesEnd,
   claimsOf,
   generationOf,
+  originOf,
   type Versioned,
   versionInSeed,
-  withoutOther,
 } from "./versions";
 import { issued, selfSigned, type Subject } from "./x509";
 
@@ -24,7 +24,7 @@ export function derivationKey(cloud: Versioned, seeds: StackSecrets, name: strin
   return {
     seed,
     stack: cloud.stack,
-    name: withoutOther(name),
+    name: originOf(name),
     version: versionInSeed(cloud, name),
   };
 }

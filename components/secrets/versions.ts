@@ -10,6 +10,12 @@ export type Versioned = Pick<Cloud, "hosts" | "secretVersions" | "security" | "s
 export const withoutOther = (name: string): string =>
   name.startsWith(OTHER) ? name.slice(OTHER.length) : name;
 
+/** The name that its value is derived from. */
+export function originOf(secret: string): string {
+  const name = withoutOther(secret);
+  return secretCatalogue[name]?.formOf ?? name;
+}
+
 /** The name of a secret's value from the other seed. None unless the seed is being changed. */
 export function others({ security }: Pick<Cloud, "security">, name: string): string[] {
   return security.rotation ? [OTHER + name] : [];
@@ -47,7 +53,7 @@ export const PER_SEED = 1_000_000;
 
 /** Among those of one seed. */
 export function versionInSeed(cloud: Versioned, secret: string): number {
-  const name = withoutOther(secret).replace(/^ssh-known-/, "ssh-host-");
+  const name = originOf(secret).replace(/^ssh-known-/, "ssh-host-");
   const claims = claimsOf(cloud, name);
   if (claims) {
     const hash = digest(JSON.stringify([claims, cloud.security.certificatesUntil]));

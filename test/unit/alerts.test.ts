@@ -45,6 +45,7 @@ const CASES: Record<string, string[]> = {
   ],
   ApiRefusesRequests: ["haproxy_frontend_requests_denied_total{} 0+5 0+100"],
   CertificateExpires: noticed("certificate"),
+  CertificateAboutToExpire: noticed("expiry"),
   RabbitAlarm: ["rabbitmq_alarms_memory_used_watermark{} 0 1"],
   RabbitMessagesWait: ["rabbitmq_queue_messages_unacked{} 20 900"],
   CephMetricsMissing: [

@@ -27,6 +27,11 @@ const AWAIT_WRITER = "/etc/haproxy/await-writer.lua";
 const FILES = ["/etc/haproxy/haproxy.cfg", PUBLIC_CERTIFICATE, AWAIT_WRITER];
 const TLS_FILES = [INTERNAL_CERTIFICATE, TRUST_CONTROLLERS];
 
+/** HAProxy reloads when one of them changes. */
+export function reloadingFiles(cloud: Cloud): string[] {
+  return [...FILES, ...(offersTls(cloud) ? TLS_FILES : [])];
+}
+
 /** What HAProxy's checks call themselves, for a server that answers them otherwise than its clients. */
 export const CHECK_AGENT = "haproxy-check";
 
@@ -83,6 +88,7 @@ export const haproxy: Service = {
   needs: ["tls-proxy"],
   stages: {
     configure: {
+      after: ["acme.configure"],
       content: (target) => ({
         files: { ...haproxyFiles(target), ...certificateFiles(target) },
         // A certificate that is no longer used is removed.
@@ -93,10 +99,9 @@ export const haproxy: Service = {
     },
     start: {
       after: ["pacemaker.bootstrap"],
+      reads: ["acme.configure"],
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), {
-          files: [...FILES, ...(offersTls(cloud) ? TLS_FILES : [])],
-        }),
+        ...withParams(check(cloud, host), { files: reloadingFiles(cloud) }),
         script: "haproxy/start.sh",
         secrets: tlsSecrets(cloud, host),
       }),

@@ -1,18 +1,24 @@
 import { X509Certificate } from "node:crypto";
 import type { Cloud, HostConfig } from "../../config";
+import { controllersRenew } from "../../config/security";
 import { noticed, type Operations } from "../../core/operations";
 import { certificatesEnd } from "../../secrets/versions";
 import { listenAddress } from "../../security/ports";
 import { offersTls } from "../../security/stages";
 import { WITH_CLUSTER } from "../pacemaker/operations";
+import { PUBLIC_CERTIFICATE } from "./tls";
 
 const METRICS_PORT = 8405;
+const RENEW = "Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.";
 
 export const operations: Operations = {
   metricsPort: METRICS_PORT,
   notices: {
     script: "haproxy/notices.sh",
-    params: (cloud) => ({ certificates: certificates(cloud) }),
+    params: (cloud) => ({
+      certificates: certificates(cloud),
+      renewed: controllersRenew(cloud.tls?.acme) ? PUBLIC_CERTIFICATE : "",
+    }),
   },
   update: WITH_CLUSTER,
   alerts: [
@@ -63,8 +69,18 @@ export const operations: Operations = {
       ...noticed("certificate"),
       minutes: 0,
       severity: "warning",
-      cause: "A certificate that the stack names ends within 30 days.",
-      remedy: "Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.",
+      cause:
+        "A certificate ends within 30 days and in the last third of its life, or the controllers fail to renew the public one.",
+      remedy: RENEW,
+    },
+    {
+      name: "CertificateAboutToExpire",
+      ...noticed("expiry"),
+      minutes: 0,
+      severity: "critical",
+      cause:
+        "A certificate ends within 14 days and in the last sixth of its life. With those of the hosts, the cloud stops, and so do its alerts.",
+      remedy: RENEW,
     },
   ],
   graphs: [
@@ -101,7 +117,7 @@ export function metricsFrontend(cloud: Cloud, host: HostConfig): string[] {
   ];
 }
 
-/** `END OPTION` of each, with the end in seconds since 1970. */
+/** `START END OPTION` of each, with times in seconds since 1970. */
 function certificates(cloud: Cloud): string[] {
   const { backup, hosts, ldap, logs, openid, security, tls } = cloud;
   const bmc = hosts.find((host) => host.bmc?.authority)?.bmc;
@@ -114,13 +130,16 @@ function certificates(cloud: Cloud): string[] {
     security,
     tls,
   }).map(([name, block]) => [`${name}.authority`, block?.authority] as const);
-  return [["tls.certificate", tls?.certificate] as const, ...authorities]
-    .flatMap(([option, pem]) =>
-      pem ? `${Date.parse(new X509Certificate(pem).validTo) / 1000} ${option}` : [],
-    )
+  const own = controllersRenew(tls?.acme) ? undefined : tls?.certificate;
+  return [["tls.certificate", own] as const, ...authorities]
+    .flatMap(([option, pem]) => {
+      if (!pem) return [];
+      const { validFrom, validTo } = new X509Certificate(pem);
+      return `${Date.parse(validFrom) / 1000} ${Date.parse(validTo) / 1000} ${option}`;
+    })
     .concat(
       offersTls(cloud)
-        ? `${certificatesEnd(cloud).getTime() / 1000} security.certificatesUntil`
+        ? `0 ${certificatesEnd(cloud).getTime() / 1000} security.certificatesUntil`
         : [],
     );
 }

@@ -28,6 +28,17 @@ export const options = {
   blocks: { haproxy: haproxy.prefault({}) },
   secrets: {
     "acme-account": { kind: "thumbprint", meaning: "key of the account at the CA of tls.acme" },
+    "acme-dns": {
+      kind: "password",
+      meaning: "a variable of the DNS provider of tls.acme",
+      per: "name",
+      given: "alone",
+    },
+    "acme-key": {
+      kind: "tls",
+      formOf: "acme-account",
+      meaning: "acme-account as controllers use it to renew the certificate",
+    },
     "tls-public": {
       kind: "tls",
       meaning: "key of the public VIP's certificate (tls.certificate)",

@@ -1,6 +1,7 @@
 import type { Cloud, HostConfig } from "../../config";
+import { controllersRenew } from "../../config/security";
 import { secret } from "../../core/render";
-import type { Frontend, ServiceFiles, Target } from "../../core/service";
+import type { Frontend, ServiceFile, ServiceFiles, Target } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { identitySecret } from "../../security/identities";
 import { LOOPBACK } from "../../security/ports";
@@ -11,30 +12,35 @@ import { proxyServer, section } from "./section";
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 export const PUBLIC_CERTIFICATE = "/etc/haproxy/certs/public.pem";
+/** That of the stack file, if the controllers renew it. HAProxy has it until there is a younger one. */
+export const STACKS_CERTIFICATE = "/etc/openstack-ha/acme/stack.pem";
 export const INTERNAL_CERTIFICATE = "/etc/haproxy/certs/internal.pem";
+
+export function publicCertificate({ tls }: Cloud): ServiceFile {
+  return {
+    content: `${tls!.certificate.trimEnd()}\n${secret("tls-public")}\n`,
+    // HAProxy reads it before it lets go of root.
+    mode: "0600",
+    // It packs a certificate with its key, and with no other: a reload with another would leave the old one in use.
+    validate: [
+      "openssl",
+      "pkcs12",
+      "-export",
+      "-in",
+      "{}",
+      "-passout",
+      "pass:",
+      "-out",
+      "/dev/null",
+    ],
+  };
+}
 
 export function certificateFiles({ cloud, host }: Target): ServiceFiles {
   const { security, tls } = cloud;
   return {
-    ...(tls && {
-      [PUBLIC_CERTIFICATE]: {
-        content: `${tls.certificate.trimEnd()}\n${secret("tls-public")}\n`,
-        // HAProxy reads it before it lets go of root.
-        mode: "0600",
-        // It packs a certificate with its key, and with no other: a reload with another would leave the old one in use.
-        validate: [
-          "openssl",
-          "pkcs12",
-          "-export",
-          "-in",
-          "{}",
-          "-passout",
-          "pass:",
-          "-out",
-          "/dev/null",
-        ],
-      },
-    }),
+    // Otherwise the service acme writes it.
+    ...(tls && !controllersRenew(tls.acme) && { [PUBLIC_CERTIFICATE]: publicCertificate(cloud) }),
     ...(offersTls(cloud) && {
       [INTERNAL_CERTIFICATE]: {
         content: secret(identitySecret("controller", host)) + (security.authority ?? ""),

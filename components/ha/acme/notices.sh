@@ -1,0 +1,6 @@
+# shellcheck shell=bash
+# acme, notices: why the last renewal has failed.
+
+has_vip && [[ -e $STEP_STATE/started/openstack-job-acme.timer ]] || exit 0
+sql "SELECT error FROM openstack_ha.acme WHERE error != ''" |
+  sed 's/.*/the renewal of the public certificate failed &. Fix: correct that. The next try comes within an hour/' | for_each attention certificate
