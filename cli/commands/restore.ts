@@ -9,8 +9,13 @@ import { checkBackup, restoreObjections } from "../../components/guards/restore"
 import { skipping } from "../../components/guards/skip";
 import type { SavedState } from "../../components/guards/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
-import { losesAllMonitors } from "../../components/operations/restore/restore";
-import { differenceLines, inventory } from "../operations/younger";
+import { plural } from "../../components/core/text";
+import { losesAllMonitors, tagOf } from "../../components/operations/restore/restore";
+import { hasCompute } from "../../components/services";
+import { offerMaps } from "../operations/ceph-maps";
+import { compare as compareRecords, type Differences } from "../operations/records/compare";
+import { look } from "../operations/records/look";
+import { applyRepairs, differenceLines } from "../operations/records/repair";
 import { COULD_NOT_RUN } from "../program";
 import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
@@ -25,18 +30,20 @@ import { run as up } from "./up";
 interface Options {
   readonly compare?: boolean;
   readonly from?: string;
+  readonly repair?: boolean;
   readonly state?: boolean;
   readonly yes?: boolean;
 }
 
 export async function run(
   stack: string,
-  { compare, from, state, yes }: Options,
+  { compare, from, repair, state, yes }: Options,
   name?: string,
 ): Promise<number> {
   const cloud = stackCloud(stack);
   announce(cloud);
   if (compare) return printDifferences(cloud);
+  if (repair) return repairRecords(cloud, yes);
   needBackups(cloud);
   const resources = findState(stack)?.resources ?? [];
   const repository = new Repository(cloud, stackSecrets(stack), from);
@@ -66,6 +73,7 @@ export async function run(
   if (!yes && !(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
 
   const rebuild = 1 + Math.max(...controllers.map((host) => host.rebuild));
+  await offerMaps(cloud, repository, tagOf({ id, rebuild }));
   const write = ({ after, file }: Edit): void => {
     writeProjectFile(file, after);
   };
@@ -98,8 +106,30 @@ async function restoreState(stack: string, repository: Repository, name?: string
   return 0;
 }
 
-async function printDifferences(cloud: Cloud): Promise<number> {
+async function differences(cloud: Cloud): Promise<Differences> {
   needHostFiles(cloud.stack);
-  console.log(["", ...differenceLines(await inventory(cloud))].join("\n"));
+  if (!hasCompute(cloud)) return { gone: [], repairs: [], skipped: [], twice: [], younger: [] };
+  return compareRecords(cloud, await look(cloud));
+}
+
+async function printDifferences(cloud: Cloud): Promise<number> {
+  console.log(["", ...differenceLines(await differences(cloud))].join("\n"));
   return 0;
+}
+
+async function repairRecords(cloud: Cloud, yes = false): Promise<number> {
+  const first = await differences(cloud);
+  const shown = first.repairs.map(({ text }) => text);
+  if (shown.length === 0) {
+    console.log(differenceLines(first).join("\n"));
+    return 0;
+  }
+  console.log(shown.join("\n"));
+  const question = `Make these ${plural(shown.length, "correction")}? No data is deleted. [y/N]`;
+  if (!yes && !(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
+  // A user's request that was under way may have looked like a difference.
+  const lasting = (await differences(cloud)).repairs.filter(({ text }) => shown.includes(text));
+  await applyRepairs(cloud, lasting);
+  console.log(`Made ${plural(lasting.length, "correction")}.`);
+  return printDifferences(cloud);
 }

@@ -22,7 +22,7 @@ interface Listed {
   readonly tags?: readonly string[];
 }
 
-/** The backups, as this machine reads them when no controller is left. It never writes there. */
+/** The backups, as this machine reads them when no controller is left. */
 export class Repository {
   private readonly location: string;
 
@@ -67,7 +67,18 @@ export class Repository {
     return this.restic(["dump", id, `/${file}`], fix, keep);
   }
 
-  private async restic(args: readonly string[], fix: string, keep = true): Promise<string> {
+  /** Adds a snapshot that is no backup. */
+  async write(file: string, tag: string, data: Buffer): Promise<void> {
+    const args = ["backup", "--quiet", "--tag", tag, "--stdin", "--stdin-filename", file];
+    await this.restic(args, "let this machine write there", true, data);
+  }
+
+  private async restic(
+    args: readonly string[],
+    fix: string,
+    keep = true,
+    input?: Buffer,
+  ): Promise<string> {
     const { cloud, location, secrets } = this;
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-backup-"));
     const remove = (): void => {
@@ -90,10 +101,10 @@ export class Repository {
           `exec "$0" "$@"${keep ? "" : " >/dev/null"}`,
           `${folder}/run`,
           "--no-cache",
-          "--no-lock",
+          ...(input ? [] : ["--no-lock"]),
           ...args,
         ],
-        { timeout: 1000 * BACKUP_SECONDS },
+        { input: input ?? "", timeout: 1000 * BACKUP_SECONDS },
       );
       if (status === 0) return stdout;
       if (status === 127)
@@ -104,7 +115,9 @@ export class Repository {
         throw new Error(
           `the stack's password doesn't open ${location}. Fix: use the stack file that made the backups, or set secrets.backup`,
         );
-      throw new Error(`cannot read ${location}: ${stderr.trim().split("\n")[0]!}. Fix: ${fix}`);
+      throw new Error(
+        `cannot ${input ? "write to" : "read"} ${location}: ${stderr.trim().split("\n")[0]!}. Fix: ${fix}`,
+      );
     } finally {
       process.off("SIGINT", wait).off("exit", remove);
       remove();

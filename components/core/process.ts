@@ -15,7 +15,7 @@ export interface Outcome {
 }
 
 export interface CollectOptions extends SpawnOptionsWithoutStdio {
-  readonly input?: string;
+  readonly input?: Buffer | string;
   readonly onStart?: ((child: ChildProcess) => void) | undefined;
   /** Gets what it prints on either stream, as it comes. */
   readonly onOutput?: ((data: Buffer) => void) | undefined;

@@ -6,6 +6,7 @@ import { type Secured, usesTls } from "../security/stages";
 
 type Scheme =
   | "gcomm"
+  | "rbd"
   | "http"
   | "https"
   | "mysql"

@@ -22,6 +22,7 @@ import { some } from "../core/text";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
+import { tagOf } from "../operations/restore/restore";
 import { usesTls } from "../security/stages";
 import { Batches } from "./batches";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
@@ -257,7 +258,7 @@ export class Guards {
       refuse([
         "other hosts can't be reinstalled or removed during a restore. Fix: set state: absent for them, and do that afterwards",
       ]);
-    refuse(await restoreObjections(cloud, restored));
+    refuse(await restoreObjections(cloud, restored, tagOf(cloud.backup!.restore!)));
     if (!this.runs("backup")) return;
     status(`${PHASE}read the backup`);
     const repository = new Repository(cloud, secrets);

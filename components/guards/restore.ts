@@ -1,9 +1,8 @@
 import type { Repository, Snapshot } from "../access/repository";
-import { isLost, onHost } from "../access/ssh";
-import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
+import { isLost, isUnreached, onHost } from "../access/ssh";
+import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { CONTROL_PLANE } from "../operations/backup/repository";
-import { losesAllMonitors } from "../operations/restore/restore";
-import { storingHosts } from "../shared/ceph-client/ceph-client";
+import { OFFERED, otherStorageHosts } from "../operations/restore/restore";
 import { skipped } from "./skip";
 
 /** @throws Error if the backup is damaged, or has the schemas of another release than the new controllers would run. */
@@ -19,15 +18,18 @@ export async function checkBackup(
   await repository.read(id, CONTROL_PLANE);
 }
 
-/** Reasons not to reinstall these controllers from a backup. */
+/**
+ * Reasons not to reinstall these controllers from a backup.
+ * @param tag Under which the repository has to have the maps of other storage hosts.
+ */
 export async function restoreObjections(
   cloud: Cloud,
   controllers: readonly HostConfig[],
+  tag?: string,
 ): Promise<string[]> {
   const absent = hostsWith(cloud, "controller").filter(({ state }) => state === "absent");
-  // Their OSDs may have newer maps than those that the new monitors get from the controllers' OSDs.
-  const others = presentHosts(storingHosts(cloud.hosts)).filter(
-    ({ roles }) => losesAllMonitors(cloud) && !roles.includes("controller"),
+  const others = await Promise.all(
+    otherStorageHosts(cloud).map((host) => mapsObjection(cloud, host, tag)),
   );
   const alive = await Promise.all(controllers.map((host) => hasDatabases(cloud, host)));
   return [
@@ -35,10 +37,7 @@ export async function restoreObjections(
       ({ name }) =>
         `${name} is absent, and a restore needs all controllers. Fix: ./cloud host activate ${name}`,
     ),
-    ...others.map(
-      ({ name }) =>
-        `the OSDs of ${name} can't join monitors that are rebuilt without them. Fix: switch it off, and set state: absent`,
-    ),
+    ...others.flat(),
     ...controllers
       .filter((_, i) => alive[i])
       .map(
@@ -46,6 +45,22 @@ export async function restoreObjections(
           `${name} still has the cloud's databases, which are newer than any backup. Fix: if they may be lost, ${cloud.backend === "inventory" ? "reinstall the host" : "switch all controllers off"} first`,
       ),
   ];
+}
+
+/** Its OSDs may have newer maps than those of the controllers, and the only copies of some data. */
+async function mapsObjection(cloud: Cloud, host: HostConfig, tag?: string): Promise<string[]> {
+  try {
+    const options = { good: [0, 1], limitSeconds: 40 };
+    const offered = await onHost(cloud.stack, host, `cat ${OFFERED}`, options);
+    return tag === undefined || offered === tag
+      ? []
+      : [`the new monitors need the maps of ${host.name}'s OSDs. Fix: begin with ./cloud restore`];
+  } catch (error) {
+    if (!isUnreached(error)) throw error;
+    return [
+      `${host.name} doesn't answer, and its OSDs may have the only copies of some data. Fix: start it. If it is lost, set state: absent, and keep its disks`,
+    ];
+  }
 }
 
 async function hasDatabases(cloud: Cloud, host: HostConfig): Promise<boolean> {

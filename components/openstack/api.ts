@@ -70,6 +70,8 @@ interface ApiServiceArgs {
   readonly packages: readonly string[];
   readonly disabled?: readonly string[];
   readonly needs?: Service["needs"];
+  /** Steps of the same host. */
+  readonly startsAfter?: StagePlan["after"];
   readonly panels?: Service["panels"];
   /** The first one is the service's main API. */
   readonly apis: readonly Api[];
@@ -304,6 +306,7 @@ export function apiService(args: ApiServiceArgs): Service {
         ? databaseStage(name, `${name}/bootstrap.sh`, args.bootstrap)
         : schemaStage(name, name, args.schema ?? []),
       start: {
+        after: args.startsAfter ?? [],
         content: ({ cloud, host }) => {
           const { params, secrets = [] } = args.start?.(cloud, host) ?? {};
           return {

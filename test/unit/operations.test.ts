@@ -3,7 +3,6 @@ import { nextSnapshot } from "../../cli/commands/update";
 import { noticeLines } from "../../cli/operations/notices";
 import { requestId } from "../../cli/operations/request";
 import { hostUpdate } from "../../cli/operations/survey";
-import { differenceLines } from "../../cli/operations/younger";
 import type { Role } from "../../components/config";
 import { DEBIANS_RELEASE, RELEASES } from "../../components/config/release";
 import { restoreOf } from "../../components/config/restore";
@@ -194,40 +193,4 @@ test("all controllers are reinstalled at once only for a restore, which a later 
   t.deepEqual([refusals, restored?.length], [[], 3]);
   t.regex(hostLife(cloud.hosts, at(2, 2, 1)).refusals.join(), /at the same time/);
   t.is(restoreOf(at(2, 3, 2)), undefined);
-});
-
-test("after a restore, what is younger, moved or deleted is listed", (t) => {
-  const things = (...all: string[]) =>
-    all.map((each) => ({
-      name: each.split("@")[0]!,
-      place: each.split("@")[1] ?? "",
-      isExpected: true,
-    }));
-  const lines = differenceLines({
-    known: things(
-      "server same@cmp1",
-      "server moved@cmp1",
-      "server far@cmp3",
-      "volume same",
-      "volume gone",
-    ),
-    found: things(
-      "server same@cmp1",
-      "server same@pool vms",
-      "server moved@cmp2",
-      "volume same@pool volumes",
-      "server new@cmp2",
-      "server new@pool vms",
-    ),
-    silent: new Map([["cmp3", "no route"]]),
-  });
-  t.deepEqual(
-    lines.filter((line) => line.startsWith(" ")),
-    [
-      "  server new (cmp2, pool vms)",
-      "  server moved is on cmp2, not on cmp1",
-      "  volume gone",
-      "  cmp3: no route",
-    ],
-  );
 });

@@ -52,6 +52,7 @@ const service = apiService({
   packages: ["nova-api", "nova-conductor", "nova-consoleproxy", "nova-scheduler"],
   disabled: ["nova-serialproxy.service", "nova-spicehtml5proxy.service"],
   needs: ["rabbitmq", "placement"],
+  startsAfter: ["restore.start"],
   apis: [
     {
       port: NOVA_PORT,

@@ -1,6 +1,7 @@
 import { isLeaving } from "../../config/storage";
 import { type Check, withParams } from "../../core/document";
 import type { Service } from "../../core/service";
+import { restoredParam } from "../../operations/restore/restore";
 
 export const FILE_SYSTEM = "shares";
 /** In the order of `ceph fs new`. */
@@ -48,7 +49,7 @@ export const cephMds: Service = {
     start: {
       reads: ["ceph-client.configure"],
       content: ({ cloud, host }) => ({
-        ...withParams(check(cloud, host), { pools: FILE_POOLS }),
+        ...withParams(check(cloud, host), { pools: FILE_POOLS, ...restoredParam(cloud, host) }),
         script: "ceph-mds/start.sh",
       }),
     },

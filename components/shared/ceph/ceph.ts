@@ -1,4 +1,4 @@
-import { type Cloud, hostsWith } from "../../config";
+import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import {
   type Check,
   scriptFile,
@@ -6,6 +6,7 @@ import {
   TURN_SECONDS,
   withParams,
 } from "../../core/document";
+import type { Task } from "../../core/jobs";
 import type { Host } from "../../hosts/host";
 import { lines, secret, uuidFor } from "../../core/render";
 import {
@@ -16,6 +17,7 @@ import {
   type ServiceFiles,
   tcp,
 } from "../../core/service";
+import { restoredParam } from "../../operations/restore/restore";
 import { LOOPBACK } from "../../security/ports";
 import { usesTls } from "../../security/stages";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
@@ -132,7 +134,7 @@ export const ceph: Service = {
           ),
           leader: leader(cloud),
           min_size: cloud.ceph.minReplicas,
-          monitors: monitors(cloud.hosts).map((host) => `${host.name} ${host.addresses.storage}`),
+          monitors: monitorLines(cloud),
           pg_num_min: cloud.ceph.placementGroups,
           pools: poolClasses(cloud, services).map(([pool]) => pool),
           service_pools: services.flatMap(({ inCeph }) => (inCeph ? servicePools(inCeph) : [])),
@@ -160,6 +162,7 @@ export const ceph: Service = {
         ...withParams(check(cloud, host), {
           ...sharedParams(cloud, host),
           hosts: hostsWith(cloud, "storage").map(({ name }) => name),
+          ...restoredParam(cloud, host),
           // Only makes the step run again.
           ...(host.replacedDisks > 0 ? { replaced_disks: host.replacedDisks } : {}),
         }),
@@ -188,6 +191,20 @@ export const ceph: Service = {
     },
   },
 };
+
+const monitorLines = ({ hosts }: Cloud): string[] =>
+  monitors(hosts).map((host) => `${host.name} ${host.addresses.storage}`);
+
+/** Packs the maps of a host's OSDs into a file, for a restore. */
+export function offerTask(cloud: Cloud, host: HostConfig, file: string): Task {
+  return {
+    service: "ceph",
+    stage: "offer",
+    scripts: [...luksScripts(cloud), "ceph/osds.sh", "ceph/monitors.sh", "ceph/offer.sh"],
+    params: { ...sharedParams(cloud, host), file, monitors: monitorLines(cloud) },
+    timeout: TURN_SECONDS,
+  };
+}
 
 /** It changes the CRUSH map. */
 function leader({ hosts }: Cloud): string {
@@ -221,7 +238,10 @@ function poolClasses(
   return [...usual, ...tiers].map(({ deviceClass, pool }) => [pool, deviceClass]);
 }
 
-function sharedParams(cloud: Cloud, { disks, osds = [] }: Host): StepContent["params"] {
+function sharedParams(
+  cloud: Cloud,
+  { disks, osds = [] }: Pick<Host, "disks" | "osds">,
+): StepContent["params"] {
   return {
     disks_here: disks,
     osds: osds.map((osd) => `${osd.disk} ${osd.class ?? "-"} ${osd.database ?? "-"}`),

@@ -11,11 +11,23 @@ make_monitor() {
   finish_monitor
 }
 
+# make_monmap FSID: as $STEP_DIR/monmap.
+make_monmap() {
+  local each options=()
+  for each in "${MONITORS[@]}"; do options+=(--addv "${each%% *}" "[v2:${each##* }:3300,v1:${each##* }:6789]"); done
+  monmaptool --create --clobber --fsid "$1" "${options[@]}" "$STEP_DIR/monmap" >/dev/null
+}
+
+# newest_epoch: of the OSDs' maps in the monitor's database.
+newest_epoch() {
+  ceph-monstore-tool "$MONITOR_DATA" get osdmap -- --out "$STEP_DIR/osdmap" >&2 &&
+    osdmaptool --print "$STEP_DIR/osdmap" | sed -n 's/^epoch //p' | grep .
+}
+
 # make_store FSID [DEVICE...]: with the cluster's maps from the OSDs on these disks, or else empty.
 make_store() {
-  local map=$STEP_DIR/monmap each options=()
-  for each in "${MONITORS[@]}"; do options+=(--addv "${each%% *}" "[v2:${each##* }:3300,v1:${each##* }:6789]"); done
-  monmaptool --create --clobber --fsid "$1" "${options[@]}" "$map" >/dev/null
+  local map=$STEP_DIR/monmap
+  make_monmap "$1"
   # Left of an interrupted run, and never started.
   rm -rf "$MONITOR_DATA"
   install -d -o ceph -g ceph -m 750 "$MONITOR_DATA"

@@ -92,6 +92,15 @@ fetch_key() {
   chown -R ceph:ceph "$OSDS/ceph-$1"
 }
 
+# has_known_key NAME FILE: monitors that a restore has rebuilt lack the keys of the hosts that it didn't reinstall.
+has_known_key() {
+  local known status=0
+  [[ -s $2 ]] || return 1
+  known=$(ceph auth print-key "$1" 2>/dev/null) || status=$?
+  # 2: there is no such key. Any other error says nothing about it.
+  if ((status == 0)); then [[ $known == "$(ceph-authtool --name "$1" --print-key "$2")" ]]; else ((status != 2)); fi
+}
+
 # link_database DEVICE FOLDER
 link_database() {
   ln -sfn "$1" "$2/block.db"

@@ -21,15 +21,12 @@ all_offered() {
 }
 
 # recover_together FSID [DEVICE...]: each host builds a monitor's database from its own OSDs. All have to start with the same one, and
-# the hosts can't log in to each other, so they exchange them through the backups' repository.
+# the hosts can't log in to each other, so they exchange them through the backups' repository. Those of other storage hosts are there already.
 recover_together() {
   local tag epoch=0 name id
   tag=$(<"$RESTORED/all-monitors")
   make_store "$@"
-  if (($# > 1)); then
-    ceph-monstore-tool "$MONITOR_DATA" get osdmap -- --out "$STEP_DIR/osdmap"
-    epoch=$(osdmaptool --print "$STEP_DIR/osdmap" | sed -n 's/^epoch //p')
-  fi
+  (($# == 1)) || epoch=$(newest_epoch)
   [[ $(offers "$tag") == *" $STEP_HOST "* ]] ||
     openstack-ha-restic backup --quiet --tag "$tag" --stdin-filename "$epoch-$STEP_HOST" --stdin-from-command -- tar -c -C "$MONITOR_DATA" store.db
   wait_for "$START_SECONDS" "the maps of all storage hosts" all_offered "$tag"

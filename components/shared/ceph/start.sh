@@ -31,6 +31,13 @@ osds=()
 # Monitors that had no quorum still list an OSD as up, so ask the daemon.
 has_booted() { ceph daemon "osd.$1" status | jq -e '.state == "active"'; }
 
+is_restored() { [[ -v PARAMS[restored] ]]; }
+new_key() {
+  systemctl stop "ceph-osd@$1.service"
+  fetch_key "$1"
+}
+has_manager() { if is_restored; then has_known_key "mgr.$STEP_HOST" "$manager/keyring"; else [[ -e $manager/keyring ]]; fi; }
+
 start_osds() {
   local disks device osd number uuid class empty=() adopted=()
   mapfile -t disks < <(param disks_here)
@@ -45,6 +52,8 @@ start_osds() {
     if ! is_adopted "$device" "$number"; then
       change "adopted osd.$number on $device" adopt_osd "$device" "$number"
       adopted+=("$number")
+    elif is_restored && ! has_known_key "osd.$number" "$OSDS/ceph-$number/keyring"; then
+      change "key of osd.$number" new_key "$number"
     fi
     class=$(class_of "$device")
     [[ -z $class || $(ceph osd crush get-device-class "osd.$number") == "$class" ]] || change "class $class of osd.$number" set_class "$number" "$class"
@@ -106,7 +115,7 @@ if [[ $(param state) == drained ]]; then
   remove_unplanned_osds "$STEP_HOST"
   [[ ! -d $manager ]] || change "removed manager $STEP_HOST" remove_manager
 else
-  [[ -e $manager/keyring ]] || change "manager $STEP_HOST" make_manager
+  has_manager || change "manager $STEP_HOST" make_manager
   checking || reload_units "ceph-mgr@$STEP_HOST.service"
   units_up "ceph.target ceph-mgr.target ceph-osd.target"
   manager_is units_up
