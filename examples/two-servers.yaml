@@ -26,7 +26,7 @@ config:
   openstack-ha:volumeBackends:
     - name: lvm
       driver: cinder.volume.drivers.lvm.LVMVolumeDriver
-      packages: [lvm2, open-iscsi, thin-provisioning-tools]
+      packages: [lvm2, open-iscsi, tgt, thin-provisioning-tools]
       units: [iscsid, tgt]
       # Create the volume group first.
       options: {volume_group: cinder-volumes, target_helper: tgtadm, target_ip_address: 10.20.2.11}

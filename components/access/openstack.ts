@@ -9,6 +9,8 @@ interface Login {
   readonly user: string;
   readonly password: string;
   readonly project: string;
+  /** Of both. Default: Keystone's default one. */
+  readonly domain?: string;
   /** Which endpoints of the catalogue to use. Default public. */
   readonly vip?: "internal" | "public";
   /** Certificates of the CAs to trust, instead of Node's. */
@@ -69,14 +71,20 @@ class ApiError extends Error {
 const TIMEOUT_MS = 90_000;
 
 /** What Keystone wants for a token. */
-export function tokenRequest({ user, password, project }: Omit<Login, "authUrl">): string {
+export function tokenRequest({
+  domain: name,
+  user,
+  password,
+  project,
+}: Omit<Login, "authUrl">): string {
+  const domain = name === undefined ? { id: "default" } : { name };
   return JSON.stringify({
     auth: {
       identity: {
         methods: ["password"],
-        password: { user: { name: user, domain: { id: "default" }, password } },
+        password: { user: { name: user, domain, password } },
       },
-      scope: { project: { name: project, domain: { id: "default" } } },
+      scope: { project: { name: project, domain } },
     },
   });
 }

@@ -21,6 +21,8 @@ export function volumeTypes(cloud: Pick<Cloud, "ceph" | "volumeBackends">): stri
 const TAKEN =
   /^(?:backend|barbican|ceph|coordination|cors|database|default|encrypted|glance|healthcheck|nova|privsep|profiler|ssl|vault)$/;
 
+const NFS_OPTIONS = ["nas_secure_file_operations", "nas_secure_file_permissions"];
+
 export function checkBackends(candidate: Candidate, report: Report, warn: Report): void {
   const { ceph, volumeBackends } = candidate.settings;
   if (!ceph || !volumeBackends) return;
@@ -51,6 +53,13 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
         `volumeBackends[${i}].driver`,
         "LVM's volumes are on one controller, and Cinder moves between them",
         "use it only with one controller",
+      );
+    const unset = NFS_OPTIONS.filter((option) => !(option in options));
+    if (driver.endsWith(".NfsDriver") && unset.length > 0)
+      warn(
+        `volumeBackends[${i}].options`,
+        `without ${unset.join(" and ")}, Cinder may create volumes that QEMU can't open`,
+        'see "Add NFS" in docs/storage-choices.md',
       );
     for (const option of Object.keys(options).filter(
       (each) => secrets.includes(each) || /(?:password|secret|token)$/.test(each),

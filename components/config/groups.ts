@@ -20,6 +20,11 @@ export function groupsOf(
   return computeGroups.filter(({ name }) => groups.includes(name));
 }
 
+/** The zones besides the default one. */
+export function zonesOf({ hosts }: Pick<Cloud, "hosts">): string[] {
+  return [...new Set(hosts.flatMap(({ availabilityZone }) => availabilityZone ?? []))];
+}
+
 /** The numbers in a list such as `0-3,8`. */
 export function cpuNumbers(list = ""): number[] {
   return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>

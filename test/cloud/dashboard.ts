@@ -103,8 +103,8 @@ export async function logIn(
 ): Promise<void> {
   await open(page, new URL("auth/login/", url));
   await expect(page, "#id_username", "a login form");
-  // Asked for where there are several domains.
-  if (await page.$("input#id_domain")) await page.type("#id_domain", domain);
+  // The last release's form has no such field.
+  if (await page.$("input#id_domain")) await page.locator("#id_domain").fill(domain);
   await page.type("#id_username", user);
   await page.type("#id_password", password);
   await Promise.all([page.waitForNavigation(), page.click('form button[type="submit"]')]);

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import * as http from "node:http";
 import type { AddressInfo } from "node:net";
@@ -82,6 +83,40 @@ test.serial("an imported qcow2 image has clones, and leaves Ceph after the last 
     async () =>
       !(await onHost("rbd trash purge images --no-progress; rbd trash ls images")).includes(id),
   );
+});
+
+test.serial("a volume from an imported image is uploaded as another, as Packer does", async (t) => {
+  const me = await member();
+  const image = `/v2/images/${await newImage("bare")}`;
+  const data = Buffer.alloc(2 ** 20, "kept");
+  const headers = { "Content-Type": "application/octet-stream", "X-Auth-Token": me.api.header };
+  t.true(
+    (
+      await fetch(`${me.api.endpoint("image")}${image}/stage`, {
+        body: data,
+        headers,
+        method: "PUT",
+      })
+    ).ok,
+  );
+  await me.api.ask("POST", "image", `${image}/import`, { method: { name: "glance-direct" } });
+  const { id: imageRef } = await me.when("image", image, "active");
+  const volume = await me.api.post<Thing>("volumev3", "/volumes", "volume", {
+    volume: { imageRef, size: 1 },
+  });
+  await me.when("volumev3", `/volumes/${volume.id}`, "available");
+  const { image_id: id } = await me.api.post<Json>(
+    "volumev3",
+    `/volumes/${volume.id}/action`,
+    "os-volume_upload_image",
+    {
+      "os-volume_upload_image": { disk_format: "qcow2", image_name: "packed" },
+    },
+  );
+  await me.when("image", `/v2/images/${String(id)}`, "active");
+  const sum = await me.shell(`openstack image save --file disk ${String(id)}
+    qemu-img dd -f qcow2 -O raw bs=1M count=1 if=disk of=raw; sha256sum <raw`);
+  t.is(sum, `${createHash("sha256").update(data).digest("hex")}  -`);
 });
 
 test.serial(

@@ -15,46 +15,82 @@ test.before(async () =>
   need({ ...withServices("barbican", "heat", ...ADDED), ...(await withPrivateCa()) }),
 );
 
-async function loggedIn(t: ExecutionContext): Promise<Page> {
-  const { cloud } = site.lab;
-  const browser = await launchBrowser({ certificate: cloud.tls!.certificate });
+async function newPage(t: ExecutionContext): Promise<Page> {
+  const browser = await launchBrowser({ certificate: site.lab.cloud.tls!.certificate });
   t.teardown(() => browser.close());
   const page = await browser.newPage();
   page.setDefaultTimeout(120_000);
-  const { name: user, password } = await member();
-  await logIn(page, { url: dashboardUrl(cloud), user, password, domain: "Default" });
+  return page;
+}
+
+async function loggedIn(t: ExecutionContext): Promise<Page> {
+  const [page, { name: user, password }] = [await newPage(t), await member()];
+  await logIn(page, { url: dashboardUrl(site.lab.cloud), user, password, domain: user });
   return page;
 }
 
 const open = (page: Page, panel: string): Promise<unknown> =>
-  page.goto(`${dashboardUrl(site.lab.cloud)}project/${panel}`, { waitUntil: "networkidle0" });
+  page.goto(dashboardUrl(site.lab.cloud) + panel, { waitUntil: "networkidle0" });
 
-const PANELS = {
-  backups: "Volume Backups",
-  containers: "Container",
-  dnszones: "Create Zone",
-  load_balancer: "Create Load Balancer",
-  shares: "Create Share",
-  stacks: "Launch Stack",
-  trunks: "Create Trunk",
-};
-
-test.serial("each service has its page, without an error", async (t) => {
-  const page = await loggedIn(t);
+/** The pages that lack their text, show an error, or ask for something in vain. */
+async function broken(page: Page, panels: Readonly<Record<string, string>>): Promise<string[]> {
   const failed: string[] = [];
   page.on("response", (answer) => answer.status() >= 400 && failed.push(answer.url()));
-  for (const [panel, text] of Object.entries(PANELS)) {
+  for (const [panel, text] of Object.entries(panels)) {
     await open(page, panel);
-    await page.screenshot({ path: path.join(cloudFolder(site.stack), `${panel}.png`) });
+    const picture = `${panel.replaceAll("/", "-")}.png`;
+    await page.screenshot({ path: path.join(cloudFolder(site.stack), picture) });
     const shown = String(await page.evaluate("document.body.innerText"));
     if (!shown.includes(text) || /Error:|Unable to/.test(shown)) failed.push(`${panel}: ${shown}`);
   }
-  t.deepEqual(failed, []);
+  return failed;
+}
+
+const PANELS = {
+  identity: "Projects",
+  "identity/application_credentials": "Create Application Credential",
+  project: "Limit Summary",
+  "project/api_access": "Download OpenStack RC File",
+  "project/backups": "Volume Backups",
+  "project/containers": "Container",
+  "project/dnszones": "Create Zone",
+  "project/floating_ips": "Allocate IP",
+  "project/instances": "Launch Instance",
+  "project/key_pairs": "Create Key Pair",
+  "project/load_balancer": "Create Load Balancer",
+  "project/network_topology": "Create Router",
+  "project/security_groups": "Create Security Group",
+  "project/shares": "Create Share",
+  "project/stacks": "Launch Stack",
+  "project/trunks": "Create Trunk",
+  "project/volumes": "Create Volume",
+  "settings/password": "Change Password",
+};
+
+test.serial("a member of another domain has each page, without an error", async (t) => {
+  t.deepEqual(await broken(await loggedIn(t), PANELS), []);
 });
+
+test.serial(
+  "the form offers the domain Default, whose administrator sees all domains",
+  async (t) => {
+    const [page, { cloud, outputs }] = [await newPage(t), site.lab];
+    await open(page, "auth/login/");
+    t.is(await page.evaluate("document.querySelector('#id_domain').value"), "Default");
+    const login = { domain: "Default", password: outputs.adminPassword, user: "admin" };
+    await logIn(page, { ...login, url: dashboardUrl(cloud) });
+    const panels = {
+      identity: "Create Project",
+      "identity/domains": (await member()).name,
+      "identity/users": "Create User",
+    };
+    t.deepEqual(await broken(page, panels), []);
+  },
+);
 
 test.serial("the form for a load balancer offers OVN's algorithm", async (t) => {
   const page = await loggedIn(t);
-  await open(page, "load_balancer");
+  await open(page, "project/load_balancer");
   await page.locator("button ::-p-text(Create Load Balancer)").click();
   t.truthy(await page.waitForSelector("option[label=SOURCE_IP_PORT]"));
   t.is(await page.$("option[label=ROUND_ROBIN]"), null);
@@ -70,7 +106,7 @@ test.serial("an image of 1030 MiB goes straight to Glance", async (t) => {
     "request",
     (request) => request.url().endsWith("/file") && uploads.push(new URL(request.url()).origin),
   );
-  await open(page, "images");
+  await open(page, "project/images");
   await page.locator("button ::-p-text(Create Image)").click();
   await page.locator("#imageForm-name").fill("large");
   await (await page.$("input[type=file]"))!.uploadFile(file);

@@ -1,7 +1,8 @@
 import test from "ava";
-import type { Thing } from "../../components/access/openstack";
+import type { Json, Thing } from "../../components/access/openstack";
+import { hostOf } from "../sites/support/site";
 import { printed } from "../support/lab";
-import { need, onControllers, site, withServices } from "./support/lab";
+import { need, onControllers, site, until, withServices } from "./support/lab";
 import { guests, member, onHost } from "./support/tenant";
 
 // Requests that were lost end in errors. Adds Heat, Manila and Octavia.
@@ -130,6 +131,32 @@ test.serial("a load balancer and a share whose creation was lost can be deleted"
   await onControllers(END);
   for (const command of commands) await t.notThrowsAsync(me.shell(command));
 });
+
+test.serial(
+  "nova-compute dies while it deletes a server: its volume becomes available",
+  async (t) => {
+    const [me, all] = [await member(), await guests()];
+    const [server, volume] = await Promise.all([all.boot("doomed"), all.volume("kept")]);
+    await all.reached(server);
+    await all.attach(server, volume);
+    const host = await hostOf(await site.admin(), server);
+    t.teardown(() => site.on(host, "systemctl start nova-compute"));
+    await site.on(host, "systemctl kill --signal KILL nova-compute; systemctl stop nova-compute");
+    await me.api.remove("compute", `/servers/${server.id}`);
+    // It had taken the request, with the user's token.
+    await site.on(host, `rabbitmqctl purge_queue compute.${host} && systemctl start nova-compute`);
+    await until("no such server", async () => !(await all.find(server.name)), 180);
+    const status = async (): Promise<unknown> =>
+      (await me.api.get<Json>("volumev3", `/volumes/${volume}`, "volume")).status;
+    t.is(await status(), "in-use");
+    await onHost(
+      "mariadb",
+      `UPDATE nova.instances SET deleted_at = deleted_at - INTERVAL 1 DAY WHERE uuid = '${server.id}'`,
+    );
+    await onControllers(END);
+    t.is(await status(), "available");
+  },
+);
 
 test.serial("a volume that a backup still fills gets no error", async (t) => {
   const id = await (await guests()).volume("restoring");

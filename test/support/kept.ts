@@ -55,7 +55,7 @@ const SCOPES = "/v2.0/address-scopes";
 /** A member's request to one API. Keystone issues a token, and Neutron writes to the database. */
 async function send(member: Member, api: Api): Promise<Json> {
   const { name, password } = member;
-  const user = { domain: { id: "default" }, name, password };
+  const user = { domain: { name }, name, password };
   const [path, body] = {
     compute: ["/servers"] as const,
     identity: [

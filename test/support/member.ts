@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { eventually, type Json, OpenStack, type Thing } from "../../components/access/openstack";
 import type { Site } from "../sites/support/site";
 
-/** A user who is only a member of a new project. */
+/** A user who is only a member of a new project. Both are in a new domain, and all three have the same name. */
 export class Member {
   /** The controller on which its stock clients run. Default: the first. */
   host: string | undefined;
@@ -17,11 +17,12 @@ export class Member {
   static async create(site: Site): Promise<Member> {
     const admin = await site.admin();
     const [name, password] = [`member-${randomUUID().slice(0, 8)}`, randomUUID()];
+    const domain = await admin.post<Thing>("identity", "/domains", "domain", { domain: { name } });
     const project = await admin.post<Thing>("identity", "/projects", "project", {
-      project: { name },
+      project: { domain_id: domain.id, name },
     });
     const user = await admin.post<Thing>("identity", "/users", "user", {
-      user: { name, password },
+      user: { domain_id: domain.id, name, password },
     });
     const [role] = await admin.get<Thing[]>("identity", "/roles?name=member", "roles");
     await admin.ask(
@@ -32,7 +33,7 @@ export class Member {
     const { authUrl } = site.lab.outputs;
     return new Member(
       site,
-      await OpenStack.login({ authUrl, password, project: name, user: name }),
+      await OpenStack.login({ authUrl, domain: name, password, project: name, user: name }),
       name,
       password,
     );
@@ -44,7 +45,7 @@ export class Member {
     const { authUrl } = this.site.lab.outputs;
     Object.assign(
       this.api,
-      await OpenStack.login({ authUrl, password, project: name, user: name }),
+      await OpenStack.login({ authUrl, domain: name, password, project: name, user: name }),
     );
   }
 
@@ -55,7 +56,7 @@ export class Member {
       this.host ?? cloud.hosts[0]!.name,
       "bash -euo pipefail",
       `export OS_AUTH_URL=${outputs.authUrl} OS_USERNAME=${this.name} OS_PROJECT_NAME=${this.name} OS_PASSWORD=${this.password}
-export OS_USER_DOMAIN_ID=default OS_PROJECT_DOMAIN_ID=default
+export OS_USER_DOMAIN_NAME=${this.name} OS_PROJECT_DOMAIN_NAME=${this.name}
 cd "$(mktemp -d)"
 echo '${cloud.tls?.authority ?? ""}' >ca
 export OS_CACERT=$PWD/ca AWS_CA_BUNDLE=$PWD/ca

@@ -7,6 +7,7 @@ import { programPath } from "../../release/environment";
 import { boundedFolder, trusting } from "../../security/sandbox";
 import { CONVERSION } from "../cinder/cinder";
 import { daemonUnit } from "../oslo";
+import { attachingFiles, LOCKS_FILE, MULTIPATH_FILE, usesMultipath } from "./attaching";
 
 const UNIT = "cinder-backends";
 
@@ -17,8 +18,16 @@ const TARGET = "openstack-ha-volumes.target";
 /** Volumes belong to this name, on whichever controller the service runs. */
 const HOST = "controllers";
 
-const helpers = ({ volumeBackends }: Cloud): string[] => [
-  ...new Set(volumeBackends.flatMap(({ units }) => units)),
+const helpers = (cloud: Cloud): string[] => [
+  ...new Set([
+    ...cloud.volumeBackends.flatMap(({ units }) => units),
+    ...(usesMultipath(cloud) ? ["multipathd.service"] : []),
+  ]),
+];
+
+const packagesOf = (cloud: Cloud): string[] => [
+  ...cloud.volumeBackends.flatMap(({ packages }) => packages),
+  ...(usesMultipath(cloud) ? ["multipath-tools"] : []),
 ];
 
 const check: Check = (cloud, { roles }) => ({
@@ -49,7 +58,7 @@ export const cinderBackends: Service = {
   memoryMiB: 150,
   upgrade: {},
   packages: [],
-  extraPackages: ({ cloud }) => cloud?.volumeBackends.flatMap(({ packages }) => packages) ?? [],
+  extraPackages: ({ cloud }) => (cloud ? packagesOf(cloud) : []),
   ownUnits: [TARGET],
   ports: [
     {
@@ -75,7 +84,14 @@ export const cinderBackends: Service = {
   check,
   needs: ["cinder"],
   stages: {
-    configure: { after: ["cinder.configure"], content: (target) => ({ files: files(target) }) },
+    configure: {
+      after: ["cinder.configure", "nova-compute.install"],
+      content: (target) => ({
+        files: { ...files(target), ...attachingFiles(target.cloud, target.host) },
+        params: { locks: LOCKS_FILE, multipath: MULTIPATH_FILE },
+        script: "cinder-backends/configure.sh",
+      }),
+    },
     start: {
       reads: ["cinder.configure"],
       content: ({ cloud, host }) => ({
@@ -112,9 +128,10 @@ function conf({ volumeBackends }: Cloud): IniSections {
   return {
     DEFAULT: { cluster: "", enabled_backends: volumeBackends.map(({ name }) => name).join() },
     ...Object.fromEntries(
-      volumeBackends.map(({ driver, name, options, secrets }) => [
+      volumeBackends.map(({ driver, multipath, name, options, secrets }) => [
         name,
         {
+          ...(multipath && { use_multipath_for_image_xfer: true }),
           ...osloValues(options),
           ...Object.fromEntries(
             secrets.map((option) => [option, secret(backendSecret(name, option))]),

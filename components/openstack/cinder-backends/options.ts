@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { iniOptions, optionName, plainName, text } from "../../config/primitives";
+import { flag, iniOptions, optionName, plainName, text } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
 
 const backend = z.strictObject({
@@ -31,13 +31,33 @@ const backend = z.strictObject({
     )
     .describe("Debian packages that it needs on controllers and compute hosts. Default none.")
     .default([]),
+  pythonPackages: z
+    .array(
+      text(
+        /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/,
+        "is not the name of a package on PyPI",
+        "write one such as purestorage, without a version",
+        (name) => name.toLowerCase().replace(/[._-]+/g, "-"),
+      ),
+    )
+    .meta({
+      description:
+        "Libraries from PyPI that its driver needs in OpenStack's environment. `./cloud update --lock` adds them to the lock file. With 2025.1, use `packages`. Default none.",
+      examples: [["py-pure-client"]],
+    })
+    .default([]),
+  multipath: flag(false).describe(
+    "Whether hosts reach its volumes by all paths of iSCSI or Fibre Channel. Default false.",
+  ),
   units: z
     .array(
       text(/^\w[\w@.-]*$/, "is not a unit of systemd", "write one such as iscsid", (unit) =>
         unit.includes(".") ? unit : `${unit}.service`,
       ),
     )
-    .describe("Units that have to run, on those of these hosts that have them. Default none.")
+    .describe(
+      "Units that have to run on controllers, and on compute hosts that have them. Default none.",
+    )
     .default([]),
 });
 

@@ -4,7 +4,13 @@
 helpers_run() {
   local unit
   for unit in $(param helpers); do
-    [[ $(systemctl show --property LoadState --value "$unit") == not-found ]] || units_active "$unit" || return 1
+    if [[ $(systemctl show --property LoadState --value "$unit") != not-found ]]; then
+      units_active "$unit" || return 1
+    elif [[ -n $(param backends) ]]; then
+      # A compute host may lack what only serves volumes. A controller also attaches them, to copy images.
+      echo "expected $unit, which volumeBackends names, got no such unit. Fix: add its package to packages"
+      return 1
+    fi
   done
 }
 

@@ -4,6 +4,7 @@ import { hasEnvironment, packagedFile } from "../../release/environment";
 import { boundedFolder, boundedPaths } from "../../security/sandbox";
 import { keyringFile, listPool, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
+import { sharedLocks } from "../cinder-backends/attaching";
 import {
   accountSection,
   authtokenSection,
@@ -20,12 +21,24 @@ import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
 import type { Cloud } from "../../config";
+import { zonesOf } from "../../config/groups";
 import { unfinished } from "./unfinished";
 
 export const CINDER_PORT = 8776;
 
 export const CONVERSION = "/var/lib/cinder/conversion";
 const WITH_CEPH = "/etc/systemd/system/cinder-volume.service.d/ceph.conf";
+
+/**
+ * Properties of a volume's image that an upload leaves out: Cinder's own list, and those that Glance reserves. Cinder 2025.1 drops the
+ * latter too late, and Glance's client refuses the upload if no other is left (Cinder's bug 2144550).
+ */
+const NOT_UPLOADED =
+  `checksum container_format disk_format image_id image_name min_disk min_ram name size
+  img_signature img_signature_certificate_uuid img_signature_hash_method img_signature_key_type signature_verified
+  os_glance_failed_import os_glance_import_task os_glance_importing_to_stores os_glance_stage_host`.split(
+    /\s+/,
+  );
 
 const api = apiService({
   name: "cinder",
@@ -41,6 +54,7 @@ const api = apiService({
   packages: ["cinder-api", "cinder-scheduler", "cinder-volume", "python3-rbd"],
   disabled: ["iscsid.socket", "open-iscsi.service", "tgt.service"],
   needs: ["ceph-client", "rabbitmq"],
+  startsAfter: ["restore.start"],
   apis: [
     {
       port: CINDER_PORT,
@@ -85,6 +99,8 @@ const api = apiService({
   conf: (cloud, host) => ({
     ...keyManagerSections(cloud),
     DEFAULT: {
+      // Clients name a server's zone for its volume. All volumes are in the zone nova, and attach in any.
+      ...(zonesOf(cloud).length > 0 && { allow_availability_zone_fallback: true }),
       // All volume services under one name: each may work on every volume.
       cluster: BACKEND,
       // Without a type, a volume would go to any backend.
@@ -92,6 +108,7 @@ const api = apiService({
         volumeTypes(cloud).length > 1 && { default_volume_type: volumeTypes(cloud)[0]! }),
       enabled_backends: cephBackends(cloud).join(),
       glance_catalog_info: "image:glance:internalURL",
+      ...(!hasEnvironment(cloud) && { glance_core_properties: NOT_UPLOADED.join() }),
       host: host.name,
       my_ip: host.addresses.management,
       ...(hasEnvironment(cloud) && {
@@ -105,6 +122,7 @@ const api = apiService({
     database: databaseSection(cloud, "cinder"),
     keystone_authtoken: authtokenSection(cloud, "cinder"),
     nova: { ...accountSection(cloud, "nova"), interface: "internal" },
+    ...sharedLocks(cloud, host),
     oslo_concurrency: { lock_path: "/var/lib/cinder/tmp" },
     oslo_messaging_notifications: { driver: "noop" },
     oslo_messaging_rabbit: rabbitSection(cloud),

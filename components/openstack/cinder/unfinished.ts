@@ -17,6 +17,11 @@ COMMIT;`;
 /** cinder-backup fills a volume that is created from a backup, and Cinder keeps no record of that work. */
 const NOT_RESTORING = `NOT EXISTS (SELECT 1 FROM cinder.backups WHERE restore_volume_id = volumes.id AND backups.status = 'restoring')`;
 
+/** A compute host that resumes a deletion after a crash has no user's token, and its own account may not touch tenants' volumes. */
+const LEFT_ATTACHED = `SELECT CONCAT('attachment ', attached.id) FROM cinder.volume_attachment attached
+  JOIN nova.instances servers ON servers.uuid = attached.instance_uuid
+  WHERE attached.deleted = 0 AND servers.deleted != 0 AND servers.deleted_at < @before;`;
+
 export const unfinished: Unfinished = {
   list: ["volume", "snapshot", "backup"]
     .map(
@@ -31,5 +36,7 @@ export const unfinished: Unfinished = {
       `group_id IS NULL AND COALESCE(migration_status, 'success') IN ('success', 'error') AND ${NOT_RESTORING}`,
     ),
     end("snapshots", "group_snapshot_id IS NULL AND status = 'creating'"),
+    LEFT_ATTACHED,
   ].join("\n"),
+  program: "cinder/detach.py",
 };

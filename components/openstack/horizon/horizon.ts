@@ -166,6 +166,7 @@ function settings(cloud: Cloud, services: readonly Service[]): string {
     `OPENSTACK_KEYSTONE_URL = "${keystoneUrl(cloud, "internal")}"`,
     'OPENSTACK_ENDPOINT_TYPE = "internalURL"',
     ...codeSettings(cloud),
+    "OPENSTACK_KEYSTONE_MULTIDOMAIN_SUPPORT = True",
     ...companyLogin(cloud),
     ...services.flatMap(({ dashboard = [] }) => dashboard),
     // Sessions outlive the controller that began them.
@@ -215,32 +216,26 @@ const HARDENED = [
 ];
 
 function companyLogin(cloud: Cloud): string[] {
-  const { ldap, openid } = cloud;
-  return [
-    ...(ldap
-      ? [
-          "OPENSTACK_KEYSTONE_MULTIDOMAIN_SUPPORT = True",
-          "OPENSTACK_KEYSTONE_DOMAIN_DROPDOWN = True",
-          `OPENSTACK_KEYSTONE_DOMAIN_CHOICES = [("${ldap.domain}", "${ldap.domain}"), ("Default", "Default")]`,
-        ]
-      : []),
-    ...(openid
-      ? [
-          "WEBSSO_ENABLED = True",
-          `WEBSSO_CHOICES = [("openid", ${JSON.stringify(openid.title)}), ("credentials", "User name and password")]`,
-          'WEBSSO_INITIAL_CHOICE = "openid"',
-          `WEBSSO_IDP_MAPPING = {"openid": ("${openid.name}", "openid")}`,
-          `WEBSSO_KEYSTONE_URL = "${keystoneUrl(cloud, "public")}"`,
-          // Or it would send the token to any server that the browser names.
-          "WEBSSO_USE_HTTP_REFERER = False",
-        ]
-      : []),
-  ];
+  const { openid } = cloud;
+  return openid
+    ? [
+        "WEBSSO_ENABLED = True",
+        `WEBSSO_CHOICES = [("openid", ${JSON.stringify(openid.title)}), ("credentials", "User name and password")]`,
+        'WEBSSO_INITIAL_CHOICE = "openid"',
+        `WEBSSO_IDP_MAPPING = {"openid": ("${openid.name}", "openid")}`,
+        `WEBSSO_KEYSTONE_URL = "${keystoneUrl(cloud, "public")}"`,
+        // Or it would send the token to any server that the browser names.
+        "WEBSSO_USE_HTTP_REFERER = False",
+      ]
+    : [];
 }
 
 function site(cloud: Cloud, services: readonly Service[]): string {
   const { processes, threads } = cloud.horizon;
   return lines(
+    "<IfModule !headers_module>",
+    "    LoadModule headers_module /usr/lib/apache2/modules/mod_headers.so",
+    "</IfModule>",
     `<VirtualHost *:${PORT}>`,
     "    ServerName horizon",
     "    DocumentRoot /var/www/html",
@@ -262,6 +257,8 @@ function site(cloud: Cloud, services: readonly Service[]): string {
     // It stores what strangers send in the database.
     "    <Location /horizon/auth/login>",
     "        LimitRequestBody 4096",
+    // The form offers the domain of this cookie, and has no other default. The browser's own, of the last login, comes later and wins.
+    `        RequestHeader set Cookie "expr=login_domain=${cloud.ldap?.domain ?? "Default"}; %{req_novary:Cookie}"`,
     "    </Location>",
     // Debian shows it to this host, and HAProxy asks from there for everybody.
     "    <Location /server-status>",

@@ -7,7 +7,7 @@ others. Glance has a newer call, which its policy allows only to services.
 import time
 from typing import Any
 
-from nova import exception, version
+from nova import exception
 from nova.image import glance
 
 SECONDS = 600
@@ -25,6 +25,4 @@ def add_location(service: Any, context: object, image_id: str, location: str) ->
 
 
 def install() -> None:
-    # Nova 33, of 2026.1, uses the newer call itself.
-    if int(version.version_string().split(".")[0]) < 33:
-        glance.GlanceImageServiceV2._add_location = add_location
+    glance.GlanceImageServiceV2._add_location = add_location

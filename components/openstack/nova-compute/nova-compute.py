@@ -16,8 +16,7 @@ import sys
 # First: it patches Python's threads.
 from nova.cmd import compute
 
-import ceph_snapshots
-from nova import exception, rpc
+from nova import exception, rpc, version
 
 LOG = logging.getLogger("nova.openstack_ha")
 # Requests that Nova sends to a server's host without waiting for an answer.
@@ -101,6 +100,10 @@ def get_guarded_server(target, endpoints, serializer=None):
     return get_server(target, [Endpoint(manager), *others], serializer)
 
 
-ceph_snapshots.install()
+# Nova 33, of 2026.1, needs no help with that.
+if int(version.version_string().split(".")[0]) < 33:
+    import ceph_snapshots
+
+    ceph_snapshots.install()
 rpc.get_server = get_guarded_server
 sys.exit(compute.main())

@@ -1,4 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { groupsOf } from "../../config/groups";
 import { once } from "../../config/once";
 import {
   type Check,
@@ -10,12 +11,13 @@ import {
 import type { Host } from "../../hosts/host";
 import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
 import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
-import { checksPatches, pythonProgram } from "../../release/environment";
+import { checksPatches, hasEnvironment, pythonProgram } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
 import { usesTls } from "../../security/stages";
 import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
+import { sharedLocks, usesMultipath } from "../cinder-backends/attaching";
 import { computeSections } from "../nova/groups";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
 import { disksOf, hostsAlike, diskOptions, plannedDisks, disksByHost } from "./disks";
@@ -28,7 +30,7 @@ import { reserved } from "./reserve";
 import { awaitEvacuation } from "../instance-ha/instance-ha";
 import { isLeaving } from "../../config/storage";
 import { clusterOf } from "../../shared/ceph-client/cluster";
-import { QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls";
+import { cipherFile, migrationTls, QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
@@ -189,7 +191,11 @@ export const novaCompute: Service = {
   stages: {
     configure: {
       content: (target) => ({
-        files: { ...novaComputeFiles(target), ...qemuTlsFiles(target) },
+        files: {
+          ...novaComputeFiles(target),
+          ...qemuTlsFiles(target),
+          ...cipherFile(target.cloud),
+        },
         directories: {
           ...configFolder("nova"),
           "/var/lib/nova/tmp": { owner: "nova", group: "nova", mode: "0750" },
@@ -205,7 +211,7 @@ export const novaCompute: Service = {
     start: {
       // The servers of a drained host may go to one that is new.
       last: isDrained,
-      after: ["instance-ha.configure"],
+      after: ["instance-ha.configure", "cinder-backends.configure"],
       content: (target) => (isDrained(target.host) ? drain(target) : start(target)),
     },
   },
@@ -261,14 +267,21 @@ function novaComputeFiles(target: Target): ServiceFiles {
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
     [PROGRAM]: pythonProgram(cloud, "nova-compute/nova-compute.py"),
-    [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
+    ...(!hasEnvironment(cloud) && {
+      [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
+    }),
     [dropInPath("nova-compute")]: {
       content: dropIn(
         "nova-compute",
         `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
         ...trusting(cloud),
-        checksPatches(cloud, "nova-compute", "ceph_snapshots", "fail_builds"),
+        checksPatches(
+          cloud,
+          "nova-compute",
+          ...(hasEnvironment(cloud) ? [] : ["ceph_snapshots"]),
+          "fail_builds",
+        ),
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
         ...(cloud.ceph.enabled
           ? [
@@ -386,7 +399,7 @@ function novaComputeConf(target: Target): IniSections {
       live_migration_inbound_addr: management,
       // Slows down a server that changes its memory faster than the network copies it.
       live_migration_permit_auto_converge: true,
-      ...(usesTls(cloud) && { live_migration_with_native_tls: true }),
+      ...migrationTls(cloud),
       live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
       ...(cloud.ceph.enabled && {
         rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
@@ -397,7 +410,9 @@ function novaComputeConf(target: Target): IniSections {
       // Barbican has the key of a TPM's data.
       swtpm_enabled: cloud.services.includes("barbican"),
       virt_type: cloud.nova.virtType,
+      ...(usesMultipath(cloud) && { volume_use_multipath: true }),
     },
+    ...sharedLocks(cloud, host),
     workarounds: {
       // Then a host with local disks gets no more servers than fit beside their images.
       ...(usesTls(cloud) && {
@@ -405,6 +420,9 @@ function novaComputeConf(target: Target): IniSections {
       }),
       // Else a server that was evacuated can't move back: its old folder is in the way.
       ensure_libvirt_rbd_instance_dir_cleanup: true,
+      // Without a model, Nova compares the source's raw CPU flags, and refuses even an identical host (its bug 2039803). libvirt still
+      // compares what the server sees.
+      skip_cpu_compare_on_dest: groupsOf(cloud, host).every(({ cpuModel }) => !cpuModel),
     },
     vnc: {
       enabled: true,

@@ -1,5 +1,7 @@
-import { secret } from "../../core/render";
+import type { Cloud } from "../../config";
+import { type IniSections, lines, secret } from "../../core/render";
 import type { ServiceFiles, Target } from "../../core/service";
+import { hasEnvironment } from "../../release/environment";
 import { identitySecret, trustText } from "../../security/identities";
 import { offersTls, usesTls } from "../../security/stages";
 
@@ -29,4 +31,27 @@ export function qemuTls({ cloud, host }: Target): string[] {
       : []),
     ...(usesTls(cloud) ? ["vnc_tls = 1", "vnc_tls_x509_verify = 1"] : []),
   ];
+}
+
+/**
+ * For the section libvirt. With AES, GnuTLS changes keys after 2^24 records, about 64 GB of a migration. That can crash QEMU if two threads
+ * use the connection, as they do the main one (QEMU's issue 1937). With parallel connections, the memory goes through others.
+ */
+export function migrationTls(cloud: Cloud): IniSections[string] {
+  if (!usesTls(cloud)) return {};
+  return {
+    live_migration_with_native_tls: true,
+    ...(hasEnvironment(cloud) && { live_migration_parallel_connections: 2 }),
+  };
+}
+
+/**
+ * Debian's Nova has no parallel connections, and its libvirt can't choose QEMU's ciphers. GnuTLS's second choice is ChaCha20, whose keys
+ * never change. The QEMU that receives a server is new and reads this, so running servers need no restart.
+ */
+export function cipherFile(cloud: Cloud): ServiceFiles {
+  if (!offersTls(cloud) || hasEnvironment(cloud)) return {};
+  return {
+    "/etc/gnutls/config": { content: lines("[overrides]", "tls-disabled-cipher = AES-256-GCM") },
+  };
 }

@@ -1,5 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
-import { MARK } from "../../config/groups";
+import { MARK, zonesOf } from "../../config/groups";
 import type { StagePlan } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { keystoneUrl } from "../oslo";
@@ -17,9 +17,8 @@ interface Aggregate {
 
 function aggregates(cloud: Cloud): Aggregate[] {
   const hosts = hostsWith(cloud, "compute");
-  const zones = new Set(hosts.flatMap(({ availabilityZone }) => availabilityZone ?? []));
   return [
-    ...[...zones].map((zone) => ({
+    ...zonesOf(cloud).map((zone) => ({
       name: `zone-${zone}`,
       hosts: hosts.filter(({ availabilityZone }) => availabilityZone === zone),
       metadata: { [MARK]: "zone", availability_zone: zone },

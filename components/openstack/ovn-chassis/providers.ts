@@ -1,4 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { DEFAULT_ZONE, zonesOf } from "../../config/groups";
 import { EXTERNAL, physicalNetworksOn } from "../../config/layout";
 import { scriptFile } from "../../core/document";
 import { digest, dropInPath, lines, programUnit, slowerPolling, unitPath } from "../../core/render";
@@ -40,8 +41,15 @@ export function providerIds(cloud: Cloud, host: HostConfig): Record<string, stri
       .filter(({ onCompute }) => onCompute)
       .map(({ name }) => `${name}:${mac(name)}`)
       .join(),
-    "ovn-cms-options": isGateway(host) ? "enable-chassis-as-gw" : "",
+    "ovn-cms-options": isGateway(host) ? gatewayOptions(cloud) : "",
   };
+}
+
+/** Each gateway serves all zones. Neutron refuses a router or a network whose hints name a zone without one. */
+function gatewayOptions(cloud: Cloud): string {
+  const zones = zonesOf(cloud);
+  const all = [DEFAULT_ZONE, ...zones].join(":");
+  return `enable-chassis-as-gw${zones.length > 0 ? `,availability-zones=${all}` : ""}`;
 }
 
 export function needsUplink(cloud: Cloud, host: HostConfig): boolean {

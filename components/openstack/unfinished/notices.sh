@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # unfinished, notices: users' requests that have made no progress for long, and those that it has ended.
 
-last_day --unit openstack-ha-unfinished | sed -n 's/: the requests for these were lost: / ended lost requests with an error: /p' | cut -c -200 | for_each repaired
+last_day --unit openstack-ha-unfinished | sed -n 's/: the requests for these were lost: / ended lost requests: /p' | cut -c -200 | for_each repaired
 
 has_vip || exit 0
 minutes=$((10 * ${TIME_FACTOR:-1}))

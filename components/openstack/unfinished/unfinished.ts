@@ -2,6 +2,7 @@ import { type Check, scriptFile } from "../../core/document";
 import { lines, unitPath } from "../../core/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { pythonProgram } from "../../release/environment";
+import { trusting } from "../../security/sandbox";
 import { operations } from "./operations";
 
 const NAME = "openstack-ha-unfinished";
@@ -19,7 +20,7 @@ export const unfinished: Service = {
   needsCompute: true,
   mode: "active/active",
   manager: "systemd",
-  why: "gives an error to servers, volumes, stacks, load balancers and shares whose request was lost. The controller with the internal VIP does it",
+  why: "gives an error to servers, volumes, stacks, load balancers and shares whose request was lost, and detaches the volumes of deleted servers. The controller with the internal VIP does it",
   whenItDies: "the next controller with the VIP continues",
   health: "its timer runs",
   memoryMiB: 0,
@@ -66,6 +67,7 @@ function files({ cloud, services }: Target): ServiceFiles {
         "Type=oneshot",
         `ExecStart=${FOLDER}/end ${vips.internal} ${LOST_SECONDS * timeFactor}`,
         "TimeoutStartSec=300",
+        ...trusting(cloud),
       ),
     },
     [`/etc/systemd/system/${NAME}.timer`]: {

@@ -3,11 +3,12 @@ import * as path from "node:path";
 import tls from "node:tls";
 import test from "ava";
 import { stackCloud } from "../../../cli/project/stack";
-import { eventually, type Json } from "../../../components/access/openstack";
+import { eventually, type Json, type Thing } from "../../../components/access/openstack";
 import { hostsWith, type NetworkName } from "../../../components/config";
 import { cloudFolder } from "../../../components/core/paths";
 import { type Options, optionsOf } from "../../fixtures/config/fixtures";
 import { Site } from "../../sites/support/site";
+import { moveTo } from "../../support/kept";
 import { labStack, printed, untilHealthy } from "../../support/lab";
 
 /** The lab that all scenarios share, and how a scenario gets what it needs there. */
@@ -84,6 +85,23 @@ export function withComputeHosts(count: number): Options {
   const present = hosts();
   const isNew = ({ name }: { name: string }): boolean => present.every((h) => h.name !== name);
   return { hosts: [...present, ...added.filter(isNew)] };
+}
+
+export const ZONE = "east";
+
+/** ctl3 is in that zone. Nova changes the zone only of a host without servers. */
+export async function needZone(): Promise<void> {
+  const api = await site.admin();
+  const isThere = hosts().some((host) => host.availabilityZone === ZONE);
+  const servers = isThere
+    ? []
+    : await api.get<Thing[]>("compute", "/servers?all_tenants=1&host=ctl3", "servers");
+  for (const { id, name = "" } of servers) await moveTo(site, { id, name, floating: "" }, "ctl1");
+  await need({
+    hosts: hosts().map((host) =>
+      host.name === "ctl3" ? { ...host, availabilityZone: ZONE } : host,
+    ),
+  });
 }
 
 const CERTIFICATE = "tls/scenarios.pem";
