@@ -237,10 +237,9 @@ command("monitoring", "print the address and login of the overview with graphs a
 command("ssh <host> [command...]", "log in to a host, or run a command there").passThroughOptions();
 
 program.commandsGroup("Operate:");
-command(
-  "update",
-  "record the hosts' package updates in the stack, for review and the next up",
-).option("--to <time>", "the state of Debian's archive, such as 2026-12-01 (default: now)");
+command("update", "record the hosts' package updates in the stack, for review and the next up")
+  .option("--lock", "only write the lock file of OpenStack's Python packages. It asks no host")
+  .option("--to <time>", "the state of Debian's archive, such as 2026-12-01 (default: now)");
 const FROM = [
   "--from <repository>",
   "how this machine reaches it (default: backup.repository)",
@@ -266,6 +265,12 @@ command("restore [backup]", "reinstall all controllers from a backup, by default
       "--compare",
       "only list the servers and volumes that differ from the databases",
     ).conflicts("state"),
+  )
+  .addOption(
+    new Option(
+      "--repair",
+      "only correct the records that --compare finds, after a question",
+    ).conflicts(["compare", "state"]),
   )
   .option(...FROM)
   .option(...YES);

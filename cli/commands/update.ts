@@ -5,11 +5,12 @@ import { needHostFiles } from "../../components/access/ssh";
 import { parseSource } from "../../components/config";
 import type { Source } from "../../components/config/source";
 import { valueAt, withValue } from "../../components/config/tree";
-import { closedBy, type UpdateRecord } from "../../components/config/update-record";
+import { closedBy, notClosedBy, type UpdateRecord } from "../../components/config/update-record";
 import { ROOT } from "../../components/core/paths";
 import { plural, some } from "../../components/core/text";
 import { useTimeFactor } from "../../components/core/time";
 import { snapshot as snapshotOption } from "../../components/operations/updates/options";
+import { hasEnvironment } from "../../components/release/environment";
 import { updateLock } from "../operations/lock";
 import { survey } from "../operations/survey";
 import { forThisStack } from "../program";
@@ -18,8 +19,13 @@ import { writeOption } from "../project/stack-edit";
 import { namesOf } from "../project/stack-file";
 import { announce } from "../terminal";
 
+interface Options {
+  readonly lock?: boolean;
+  readonly to?: string;
+}
+
 /** Changes the stack, and no host. */
-export async function run(stack: string, { to }: { readonly to?: string }): Promise<void> {
+export async function run(stack: string, { lock, to }: Options): Promise<void> {
   // This command is what repairs a record.
   const source = stackSource(stack);
   const cloud = parseSource(
@@ -29,15 +35,19 @@ export async function run(stack: string, { to }: { readonly to?: string }): Prom
   useTimeFactor(cloud);
   announce(cloud);
   const snapshot = nextSnapshot(cloud.updates.snapshot, to);
-  needHostFiles(stack);
-  const record = await survey(cloud, snapshot);
+  if (lock && !hasEnvironment(cloud))
+    throw new Error(
+      `--lock: OpenStack ${cloud.release} comes from Debian's packages. Fix: leave it out`,
+    );
+  if (!lock) needHostFiles(stack);
+  const record = lock ? undefined : await survey(cloud, snapshot);
   const files = [
     await updateLock(cloud, to && snapshot),
-    writeRecord(stack, source, record),
+    record && writeRecord(stack, source, record),
   ].filter((file) => file !== undefined);
   console.log(
     files.length === 0
-      ? "All hosts are up to date."
+      ? `${lock ? "The lock file is" : "All hosts are"} up to date.`
       : forThisStack(
           `\nCommit ${files.join(" and ")} with the stack file. To apply them: ./cloud up`,
         ),
@@ -60,6 +70,11 @@ function writeRecord(stack: string, source: Source, record: UpdateRecord): strin
   ${plural(names.length, "package")}: ${some(names)}
   closes: ${some(closedBy(group)) || "no CVE"}
   ${group.reboot ? "reboots" : `restarts: ${group.restarts.join(", ") || "nothing"}`}`);
+    const open = notClosedBy(group);
+    if (open.length > 0)
+      console.log(
+        `  fixed only in Debian's copy, not in OpenStack's environment: ${open.join(", ")}. Fix: see "Carry a patch" in docs/updates.md`,
+      );
   }
   return file;
 }

@@ -21,6 +21,10 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
     "--fixes",
     lockFile(cloud),
     ...until,
+    ...cloud.volumeBackends.flatMap(({ pythonPackages }) =>
+      pythonPackages.map((name) => `--with=${name}`),
+    ),
+    ...(cloud.fixes ?? []).flatMap(({ closes }) => closes.map((cve) => `--patched=${cve}`)),
   ]);
   if (status !== 0) throw new Error(stderr.trim());
   process.stderr.write(stderr);

@@ -1,11 +1,13 @@
 import { applyOnHost } from "../../components/access/ssh";
 import { type Cloud, type HostConfig, presentHosts } from "../../components/config";
 import type { HostUpdate, UpdateRecord } from "../../components/config/update-record";
+import { scriptFile } from "../../components/core/document";
 import { taskDocument } from "../../components/core/jobs";
 import type { Service } from "../../components/core/service";
 import { grouped } from "../../components/core/text";
 import { aptParams } from "../../components/operations/updates/apt";
 import { updatedUnits } from "../../components/operations/updates/updates";
+import { hasEnvironment, lockOf } from "../../components/release/environment";
 import { servicesIn, servicesOf } from "../../components/services";
 
 const SECONDS = 1800;
@@ -15,7 +17,7 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
   const ask = async (
     host: HostConfig,
     script: string,
-    more: Record<string, string[]>,
+    more: Record<string, string | string[]>,
   ): Promise<string[][]> => {
     const params = { ...aptParams({ ...cloud.updates, snapshot }), ...more };
     const task = {
@@ -39,18 +41,25 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
       ...(extraPackages?.({ cloud, services: servicesIn(cloud) }) ?? []),
     ];
 
+  const held = new Map<string, string>();
   const answers = await Promise.all(
     presentHosts(cloud.hosts).map(async (host) => {
       const running = servicesOf(cloud, host).filter(
         (each) => each.operations?.update ?? updatedUnits(each).length > 0,
       );
       const services = running.map((each) => [each.name, ...packagesOf(each)].join(" "));
-      return {
-        host,
-        update: hostUpdate(running, await ask(host, "updates/survey.sh", { services })),
-      };
+      const lines = await ask(host, "updates/survey.sh", {
+        patched: scriptFile("lib/patched.py"),
+        patched_packages: hasEnvironment(cloud) ? [] : ["python3-neutron", "python3-nova"],
+        services,
+      });
+      for (const [kind, name, version, ...reason] of lines)
+        if (kind === "held") held.set(`${name!} ${version!}`, reason.join(" "));
+      return { host, update: hostUpdate(running, lines) };
     }),
   );
+  for (const [what, reason] of held)
+    console.error(`warning: the update leaves out ${what}: ${reason}. Fix: update openstack-ha`);
   const due = answers.filter(
     ({ update }) => Object.keys(update.packages).length + update.restarts.length > 0,
   );
@@ -59,11 +68,18 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
     const packages = Object.entries(update.packages).flatMap(([name, { from, to }]) =>
       from && to ? `${name} ${to}` : [],
     );
-    for (const [name = "", ...closes] of await ask(host, "updates/closed.sh", { packages }))
-      if (closes.length > 0) update.packages[name]!.closes = closes;
+    const lines = await ask(host, "updates/closed.sh", { locked: locked(cloud, host), packages });
+    for (const [name = "", use, ...cves] of lines)
+      if (cves.length > 0) update.packages[name]![use === "runs" ? "closes" : "replaced"] = cves;
     return { hosts: alike.map((each) => each.host.name), ...update };
   });
   return { format: 1, snapshot, groups: await Promise.all(groups) };
+}
+
+/** The Python packages in a host's environment. Of Open vSwitch's, the part in C is Debian's. */
+function locked(cloud: Cloud, host: HostConfig): string[] {
+  if (servicesOf(cloud, host).every(({ name }) => name !== "release")) return [];
+  return Object.keys(lockOf(cloud).versions).filter((name) => name !== "ovs");
 }
 
 /** @param lines Of survey.sh, as words. */

@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
-import type { Lock } from "./release";
+import type { Fix, Lock } from "./release";
 import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
 import type { Layout, PhysicalNetwork } from "./layout";
@@ -141,6 +141,8 @@ export interface Cloud extends DeepReadonly<PlainOptions> {
   readonly update?: UpdateRecord;
   /** What `updates.lock` says. */
   readonly lock?: Lock;
+  /** What `updates.patches` has. */
+  readonly fixes?: readonly Fix[];
   /** By id. */
   readonly hosts: readonly HostConfig[];
   readonly lab: DeepReadonly<Settings["lab"]> & {

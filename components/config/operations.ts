@@ -1,5 +1,5 @@
 import type { Receiver } from "./given-secrets";
-import { parseLock } from "./release";
+import { parseFix, parseLock } from "./release";
 import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
@@ -30,9 +30,9 @@ function checkRepository({ settings: { backup } }: Candidate, report: Report): v
 }
 
 const OF_TYPE: Readonly<Record<Receiver["type"], readonly string[]>> = {
-  email: ["from", "server", "to", "user"],
+  email: ["from", "hello", "server", "to", "user"],
   heartbeat: ["url"],
-  pagerduty: [],
+  pagerduty: ["url"],
   slack: [],
   webhook: ["url"],
 };
@@ -49,7 +49,7 @@ function checkReceivers({ settings: { monitoring } }: Candidate, report: Report)
   checkNames("monitoring.receivers", monitoring.receivers, "receiver", report);
   monitoring.receivers.forEach((receiver, i) => {
     const { name, type } = receiver;
-    for (const option of ["from", "server", "to", "url", "user"] as const) {
+    for (const option of ["from", "hello", "server", "to", "url", "user"] as const) {
       const [path, fits] = [`monitoring.receivers[${i}].${option}`, OF_TYPE[type].includes(option)];
       if (receiver[option] && !fits)
         report(
@@ -57,7 +57,7 @@ function checkReceivers({ settings: { monitoring } }: Candidate, report: Report)
           `the type ${type} has no such option`,
           type === "slack" ? `remove it. The URL is the secret alert-${name}` : "remove it",
         );
-      if (!receiver[option] && fits && type === "email" && option !== "user")
+      if (!receiver[option] && fits && type === "email" && option !== "hello" && option !== "user")
         report(path, "is missing, and email needs it", "set it");
     }
   });
@@ -72,10 +72,24 @@ function checkUpdates({ settings: { updates }, texts }: Candidate, report: Repor
       "is missing, and updates.sources names it",
       "set a state that your mirror has",
     );
+  for (const [i, file] of updates.patches.entries()) checkPatch(i, file, texts[file], report);
   if (!record) return;
   const problem = recordProblem(texts[record], snapshot);
   if (problem)
     report("updates.record", `${record} ${problem}`, "run ./cloud update, which writes it");
+}
+
+function checkPatch(index: number, file: string, text: string | undefined, report: Report): void {
+  try {
+    if (text === undefined) throw new Error("it does not exist");
+    parseFix(file, text);
+  } catch (error) {
+    report(
+      `updates.patches[${index}]`,
+      `${file}: ${(error as Error).message}`,
+      "save the advisory's patch there, as git diff or git format-patch prints it",
+    );
+  }
 }
 
 function recordProblem(text: string | undefined, snapshot = "none"): string | undefined {

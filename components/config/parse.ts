@@ -5,7 +5,7 @@ import { explain } from "./explain";
 import { withLabDefaults } from "./lab-defaults";
 import { libvirtOptions } from "./libvirt";
 import { formatAddress, parseAddress, parseCidr, upperHalf } from "./network";
-import { parseLock } from "./release";
+import { parseFix, parseLock } from "./release";
 import {
   acceptedSchema,
   configSchema,
@@ -188,6 +188,9 @@ function complete(
     ...(settings.logs && { logs: withAuthority(settings.logs, texts) }),
     ...(settings.updates.record && { update: parseRecord(texts[settings.updates.record]!) }),
     ...(settings.updates.lock && { lock: parseLock(texts[settings.updates.lock]!) }),
+    ...(settings.updates.patches.length > 0 && {
+      fixes: settings.updates.patches.map((file) => parseFix(file, texts[file]!)),
+    }),
     hosts: settings.hosts
       .map((host) => hostConfig(host, bases, withBmcs, shape))
       .sort((a, b) => a.id - b.id),

@@ -60,3 +60,21 @@ export function changedVersions(from: Lock["versions"], to: Lock["versions"]): s
     .filter((name) => from[name] !== to[name])
     .map((name) => `${name} ${from[name] ?? "none"} -> ${to[name] ?? "none"}`);
 }
+
+/** A file of `updates.patches`. */
+export interface Fix {
+  readonly file: string;
+  readonly digest: string;
+  /** The CVEs that its name and its description give. */
+  readonly closes: readonly string[];
+}
+
+/** @throws Error if it is no patch. */
+export function parseFix(file: string, content: string): Fix {
+  const text = content.replaceAll("\r\n", "\n");
+  const start = text.search(/^--- \S.*\n\+\+\+ \S/m);
+  if (start < 0) throw new Error("expected a unified diff, got none");
+  const named = `${file}\n${text.slice(0, start)}`.toUpperCase().match(/CVE-\d{4}-\d+/g) ?? [];
+  const digest = createHash("sha256").update(text.slice(start)).digest("hex");
+  return { file, digest, closes: [...new Set(named)].sort() };
+}

@@ -67,7 +67,9 @@ function namedFiles(
     isMap(inventory) && inventory.bmc,
   ]
     .filter(isMap)
-    .flatMap((each) => [each.certificate, each.authority, each.record, each.lock])
+    .flatMap((each) =>
+      [each.certificate, each.authority, each.record, each.lock, each.patches].flat(),
+    )
     .filter((value) => typeof value === "string");
   return Object.fromEntries(
     paths.flatMap((name) => {

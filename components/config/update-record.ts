@@ -5,6 +5,7 @@ import { z } from "zod";
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9+.:-]*$/);
 const version = z.string().regex(/^\d[\w.+:~-]*$/);
+const cves = z.array(z.string().regex(/^CVE-\d+-\d+$/));
 
 /** Hosts that get the same. */
 const group = z.strictObject({
@@ -18,7 +19,9 @@ const group = z.strictObject({
     z.strictObject({
       from: version.optional(),
       to: version.optional(),
-      closes: z.array(z.string().regex(/^CVE-\d+-\d+$/)).optional(),
+      closes: cves.optional(),
+      /** Debian has fixed them, in code that OpenStack's environment replaces. */
+      replaced: cves.optional(),
     }),
   ),
 });
@@ -40,6 +43,14 @@ export function parseRecord(text: string): UpdateRecord {
   throw new Error([path.join("."), message].filter(Boolean).join(": "));
 }
 
-export function closedBy({ packages }: HostUpdate): string[] {
-  return [...new Set(Object.values(packages).flatMap(({ closes = [] }) => closes))].sort();
+function named({ packages }: HostUpdate, field: "closes" | "replaced"): string[] {
+  return [...new Set(Object.values(packages).flatMap((each) => each[field] ?? []))].sort();
+}
+
+/** Those that the update fixes in Debian's copy of code, while OpenStack runs another. */
+export const notClosedBy = (update: HostUpdate): string[] => named(update, "replaced");
+
+export function closedBy(update: HostUpdate): string[] {
+  const open = notClosedBy(update);
+  return named(update, "closes").filter((each) => !open.includes(each));
 }

@@ -3,6 +3,7 @@ import { RELEASES } from "../config/release";
 import { sortedJson } from "../core/document";
 import type { Journal } from "../core/journal";
 import { deployedCloud, type State } from "../core/state";
+import { hasEnvironment, lockOf } from "../release/environment";
 import { deployedHistory } from "../release/history";
 import { FINAL_NOTICE, moveNotice } from "../release/upgrade";
 import { servicesIn } from "../services";
@@ -10,6 +11,20 @@ import { servicesIn } from "../services";
 /** When a cloud may change its release. The way back is also for a cloud in trouble, so it needs less. */
 
 export function releaseRefusals(cloud: Cloud, state: State, journal: Journal): string[] {
+  return [...lockRefusals(cloud), ...moveRefusals(cloud, state, journal)];
+}
+
+function lockRefusals(cloud: Cloud): string[] {
+  if (!hasEnvironment(cloud)) return [];
+  return cloud.volumeBackends.flatMap(({ pythonPackages }, i) => {
+    const lacking = pythonPackages.filter((name) => !(name in lockOf(cloud).versions));
+    return lacking.length > 0
+      ? `volumeBackends[${i}].pythonPackages: the lock file lacks ${lacking.join(", ")}. Fix: ./cloud update --lock`
+      : [];
+  });
+}
+
+function moveRefusals(cloud: Cloud, state: State, journal: Journal): string[] {
   const was = deployedHistory(state, journal);
   if (!was) return [];
   const { finalRelease, hosts, release } = cloud;

@@ -140,6 +140,8 @@ export class Rollout {
   private async needHealth(when: string, halfDone?: HostConfig): Promise<void> {
     const counts = (check: Pick<Health, "host" | "service">): boolean =>
       this.isDeployed(check) &&
+      // It looks for the environment of the new lock file, which the steps bring later.
+      check.service !== "release" &&
       (!halfDone || (check.host !== halfDone.name && BY_MAJORITY.includes(check.service)));
     needHealth(
       this.cloud,

@@ -1,7 +1,7 @@
 import type { Cloud, HostConfig } from "../config";
 import { RUNNER, sortedJson, stepDocument } from "../core/document";
 import { installContent, type Service } from "../core/service";
-import { hasEnvironment, lockFromProgram, prefix } from "../release/environment";
+import { fixesFromProgram, hasEnvironment, lockFromProgram, prefix } from "../release/environment";
 import type { Secrets } from "../secrets";
 import { service, servicesIn, servicesOf } from "../services";
 import { SUITE } from "./created";
@@ -81,6 +81,7 @@ function environmentSpec(cloud: Cloud, entries: readonly Service[]): object {
   return {
     home: prefix(cloud),
     lock: lockFromProgram(cloud),
+    ...(cloud.fixes && { patches: fixesFromProgram(cloud) }),
     // Debian's modules that then never run.
     replaces: entries.filter(({ upgrade }) => upgrade).map(({ name }) => name),
   };

@@ -5,7 +5,7 @@ import { scriptCommand } from "../core/paths";
 import { withMachine } from "../core/step";
 import { quoted } from "../core/text";
 import type { Host } from "../hosts/host";
-import { hasOwnLock, lockFromProgram, prefix, shippedLock } from "./environment";
+import { fixesFromProgram, hasOwnLock, lockFromProgram, prefix, shippedLock } from "./environment";
 
 /** Sends the release's environment to a host. The first copy builds it, on the machine that runs Pulumi. */
 export function copyEnvironment(
@@ -16,11 +16,12 @@ export function copyEnvironment(
   const lock = hasOwnLock(cloud)
     ? quoted(lockFromProgram(cloud))
     : scriptCommand(shippedLock(cloud));
+  const fixes = fixesFromProgram(cloud).map(quoted);
   const limit = `${60 * cloud.timeFactor}m`;
   return new command.local.Command(
     `release-copy-${host.name}`,
     {
-      create: `${scriptCommand("release/send.py")} ${prefix(cloud)} ${lock}`,
+      create: [scriptCommand("release/send.py"), prefix(cloud), lock, ...fixes].join(" "),
       stdin: pulumi.secret(pulumi.jsonStringify(host.connection)),
       addPreviousOutputInEnv: false,
     },

@@ -38,10 +38,16 @@ export const lockOf = once((cloud: Cloud): Lock =>
   hasOwnLock(cloud) ? cloud.lock! : parseLock(fs.readFileSync(lockFile(cloud), "utf8")),
 );
 
-/** Each lock file has its own folder. So nothing changes below a running daemon, and a security fix is a changed unit like any other. */
+/** Paths of the site's patches for a local command, as in `scriptCommand`. */
+export function fixesFromProgram({ fixes = [] }: Cloud): string[] {
+  return fixes.map(({ file }) => path.relative(process.cwd(), path.join(ROOT, file)));
+}
+
+/** Each lock file has its own folder, also with each set of patches. So nothing changes below a running daemon, and a security fix is a changed unit like any other. */
 export const prefix = once((cloud: Cloud): string => {
   if (!hasEnvironment(cloud)) return "/usr";
-  return `${ENVIRONMENTS}/${cloud.release}-${digest(`${RECIPE} ${lockOf(cloud).digest}`).slice(0, 8)}`;
+  const parts = [lockOf(cloud), ...(cloud.fixes ?? [])].map((each) => each.digest);
+  return `${ENVIRONMENTS}/${cloud.release}-${digest([RECIPE, ...parts].join(" ")).slice(0, 8)}`;
 });
 
 export const programPath = (cloud: Cloud, name: string): string => `${prefix(cloud)}/bin/${name}`;

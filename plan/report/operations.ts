@@ -10,6 +10,7 @@ interface Recorded {
   readonly closes: readonly string[];
   readonly packages: readonly string[];
   readonly reboot: boolean;
+  readonly replaced?: readonly string[];
   readonly restarts: readonly string[];
 }
 
@@ -27,7 +28,7 @@ export function packageUpdates(
   const text = after?.files?.[RECORD]?.content;
   if (text === undefined || text === before?.files?.[RECORD]?.content || isFresh(host, changes))
     return [];
-  const { closes, packages, reboot, restarts } = after!.params as unknown as Recorded;
+  const { closes, packages, reboot, replaced, restarts } = after!.params as unknown as Recorded;
   const services = SERVICES.filter(({ name }) => restarts.includes(name));
   const impacts = services.flatMap((each) => each.impacts);
   const moves = services.some(({ operations }) => operations?.update?.movesServers);
@@ -36,7 +37,10 @@ export function packageUpdates(
     ...common,
     what: `${plural(packages.length, "package")} (${some(packages, 8)})`,
     how: packages.length === 1 ? "is updated" : "are updated",
-    notice: closes.length > 0 ? `closes ${some(closes, 20)}` : "closes no CVE",
+    notice: [
+      closes.length > 0 ? `closes ${some(closes, 20)}` : "closes no CVE",
+      ...(replaced ? [`It doesn't close ${some(replaced, 20)} in OpenStack's environment`] : []),
+    ].join(". "),
   };
   const restart = {
     ...common,

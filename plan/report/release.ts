@@ -60,7 +60,10 @@ export function releaseEffects({ after, before, name }: Change, move: Move | und
     return [{ ...common, what: `OpenStack ${from}`, how, notice: moveNotice(from, to, order) }];
   }
   if (move || !name.startsWith("release-configure-") || !before || !after) return [];
-  const changed = changedVersions(versionsIn(before), versionsIn(after));
+  const changed = [
+    ...changedPatches(before, after),
+    ...changedVersions(versionsIn(before), versionsIn(after)),
+  ];
   return [
     ...(changed.length > 0
       ? [
@@ -82,4 +85,17 @@ function versionsIn({ params }: StepDocument): Record<string, string> {
   return Object.fromEntries(
     (params!.versions as string[]).map((line) => line.split(" ") as [string, string]),
   );
+}
+
+/** Each has the line `FILE DIGEST CVE...`. */
+function changedPatches(before: StepDocument, after: StepDocument): string[] {
+  const [was, now] = [before, after].map(({ params }) => (params!.patches ?? []) as string[]);
+  const only = (these: string[], others: string[], verb: string, cves: string): string[] =>
+    these
+      .filter((line) => !others.includes(line))
+      .map((line) => {
+        const [file, , ...named] = line.split(" ");
+        return `${verb} ${file!}${named.length > 0 ? ` (${cves} ${named.join(" and ")})` : ""}`;
+      });
+  return [...only(now!, was!, "gets", "closes"), ...only(was!, now!, "loses", "was for")];
 }

@@ -9,7 +9,8 @@ stage() { printf 'after %d s\n## %s\n' "$SECONDS" "$*"; }
 # OpenStack's own code is built meanwhile, on another core.
 home=$(jq -r '.environment.home // empty' "$build/spec.json")
 if [[ -n $home ]]; then
-  python3 -B "${0%/*}/../release/build.py" "$home" "$(jq -r .environment.lock "$build/spec.json")" >"$build/packed" &
+  mapfile -t inputs < <(jq -r '.environment | .lock, .patches[]?' "$build/spec.json")
+  python3 -B "${0%/*}/../release/build.py" "$home" "${inputs[@]}" >"$build/packed" &
   packing=$!
 fi
 

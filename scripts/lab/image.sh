@@ -27,7 +27,7 @@ verb_image() {
     '{format: $f, arch: $arch, suite, base: (.base | sort)}' <<<"$SPEC" | hash_key)
   # Without the runner: it is how a layer is baked, not what is in it, and a host is given its own. The environment's name has
   # the digest of its lock file, wherever that is.
-  key=$(jq -cS --arg base "$base" '. + {base: $base} | del(.runner.install, .environment.lock)' <<<"$SPEC" | hash_key)
+  key=$(jq -cS --arg base "$base" '. + {base: $base} | del(.runner.install, .environment.lock, .environment.patches)' <<<"$SPEC" | hash_key)
   dir=$CACHE/images/$role/$key
 
   if [[ -e $dir/base && -e $CACHE/images/base/$base/root && $(readlink "$CACHE/images/$role/current") == "$key" ]]; then

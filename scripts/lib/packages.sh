@@ -45,13 +45,35 @@ upgrade_packages() {
   done
 }
 
+# lacking_lists: the sources that apt would read now, and has no lists of.
+lacking_lists() {
+  local folder uri file
+  # shellcheck disable=SC2016 # apt's own variable
+  folder=$(apt-get -qq indextargets --no-release-info --format '$(FILENAME)' | sed -n '1s|/[^/]*$||p')
+  apt-get -qq --print-uris update | while read -r uri file _; do
+    [[ $file != *_InRelease || -e $folder/$file || -e $folder/${file%InRelease}Release ]] || echo "${uri//\'/}"
+  done
+}
+
+# refresh_lists [--error-on=any]: apt learns where a source keeps its snapshots from that source's newest lists. After the first run it hides
+# those, and would go on without the source. That of security updates is such a one.
+refresh_lists() {
+  local lacking
+  apt-get -qq -o DPkg::Lock::Timeout=300 update "$@" || return
+  [[ -n $(lacking_lists) ]] || return 0
+  apt-get -qq -o DPkg::Lock::Timeout=300 update "$@" || return
+  lacking=$(lacking_lists | paste -sd ' ')
+  [[ -z $lacking ]] || echo "E: no lists from $lacking" >&2
+  [[ -z $lacking || $# == 0 ]]
+}
+
 apt_install() {
   local options=(-qq -y --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0
     -o Dpkg::Options::=--force-confold)
   apt-get "${options[@]}" install "$@" || {
     # It refuses to work where a run was killed before this.
     dpkg --force-confold --configure --pending
-    apt-get -qq -o DPkg::Lock::Timeout=300 update && apt-get "${options[@]}" install "$@"
+    refresh_lists && apt-get "${options[@]}" install "$@"
   }
 }
 

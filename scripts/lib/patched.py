@@ -2,6 +2,7 @@
 """Fail if what we patch in Nova or Neutron has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
 
 A patch of something that was renamed would do nothing, and its protection would be gone. This reads the sources, and imports nothing.
+By default, it checks the patches of the packages that are there. docs/patches.md says what each is for.
 """
 
 import re
@@ -66,6 +67,17 @@ RELIES_ON = {
         "neutron/agent/metadata/driver_base.py": ["self.HEADER_CONFIG_TEMPLATE"],
     },
 }
+# Later releases don't need them.
+ONLY_FOR_DEBIANS = {"ceph_snapshots"}
+
+
+def patches_for(site: str) -> list[str]:
+    return [
+        patch
+        for patch, files in RELIES_ON.items()
+        if any(Path(site, name.split("/")[0]).is_dir() for name in files)
+        and (Path(site).name == "dist-packages" or patch not in ONLY_FOR_DEBIANS)
+    ]
 
 
 def dense(text: str) -> str:
@@ -73,7 +85,7 @@ def dense(text: str) -> str:
 
 
 def main(site: str, *patches: str) -> None:
-    for patch in patches or RELIES_ON:
+    for patch in patches or patches_for(site):
         for name, parts in RELIES_ON[patch].items():
             file = Path(site, name)
             source = dense(file.read_text(encoding="utf-8")) if file.exists() else ""

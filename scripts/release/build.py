@@ -1,6 +1,6 @@
 """Build a release's Python environment for the hosts. If its content changes, raise RECIPE in components/release/environment.ts.
 
-Usage: build.py PATH_ON_HOST LOCK_FILE. It prints the path of the archive.
+Usage: build.py PATH_ON_HOST LOCK_FILE [PATCH...]. It prints the path of the archive.
 """
 
 import os
@@ -9,8 +9,10 @@ import shutil
 import subprocess
 import sys
 import tarfile
+from collections.abc import Sequence
 from pathlib import Path
 
+from fixes import apply_fixes
 from installer import CACHE, HERE, PYTHON, alone, run, uv_pip
 
 SITE = f"lib/python{PYTHON}/site-packages"
@@ -79,7 +81,16 @@ def dashboard(site: Path) -> None:
     run("use Python 3.10 or newer", sys.executable, "-B", "-c", TRANSLATE, site)
 
 
-def build(root: Path, home: Path, lock: Path) -> None:
+def answer_sooner(site: Path) -> None:
+    """oslo.messaging looks for the answer to a call only twice a second, and to start a server takes 20 calls."""
+    driver = site / "oslo_messaging/_drivers/amqpdriver.py"
+    if driver.exists() and driver.read_text().count("time.sleep(0.5)") == 1:
+        driver.write_text(driver.read_text().replace("time.sleep(0.5)", "time.sleep(0.02)"))
+    else:
+        print("warning: oslo.messaging has changed, and stays as it is. New servers may start later", file=sys.stderr)
+
+
+def build(root: Path, home: Path, lock: Path, patches: Sequence[Path]) -> None:
     site = root / SITE
     uv_pip(
         "install",
@@ -99,9 +110,9 @@ def build(root: Path, home: Path, lock: Path) -> None:
         shutil.rmtree(tests)
     for name in OF_HOST:
         link(site / name, f"/usr/lib/python3/dist-packages/{name}")
-    # It looks for the answer to a call only twice a second, and to start a server takes 20 calls.
-    edit(site / "oslo_messaging/_drivers/amqpdriver.py", r"time\.sleep\(0\.5\)", "time.sleep(0.02)")
-    run("use the last lock file that worked", sys.executable, HERE.parent / "lib/patched.py", site)
+    apply_fixes(site, patches)
+    answer_sooner(site)
+    run("let ./cloud update --lock write the lock file, and check updates.patches", sys.executable, HERE.parent / "lib/patched.py", site)
     programs(root, home)
     root_helpers(root, home)
     dashboard(site)
@@ -110,7 +121,7 @@ def build(root: Path, home: Path, lock: Path) -> None:
         subprocess.run([sys.executable, "-W", "ignore", "-m", "compileall", "-qq", "-j0", "-d", home / SITE, site], check=False)
 
 
-def archive(home: Path, lock: Path) -> Path:
+def archive(home: Path, lock: Path, patches: Sequence[Path] = ()) -> Path:
     """Return the packed environment for this path on the hosts. The first caller builds it."""
     packed = CACHE / f"{home.name}.tar.gz"
     work = CACHE / home.name
@@ -118,7 +129,7 @@ def archive(home: Path, lock: Path) -> Path:
         if not packed.exists():
             os.umask(0o022)
             shutil.rmtree(work, ignore_errors=True)
-            build(work / "root", home, lock)
+            build(work / "root", home, lock, patches)
             with tarfile.open(work / "packed", "w:gz", compresslevel=1, format=tarfile.GNU_FORMAT) as file:
                 file.add(work / "root", ".")
             (work / "packed").rename(packed)
@@ -127,4 +138,4 @@ def archive(home: Path, lock: Path) -> Path:
 
 
 if __name__ == "__main__":
-    print(archive(Path(sys.argv[1]), Path(sys.argv[2])))
+    print(archive(Path(sys.argv[1]), Path(sys.argv[2]), [Path(each) for each in sys.argv[3:]]))

@@ -2,32 +2,60 @@
 """Print a lock file for a release of OpenStack."""
 
 import argparse
+import functools
 import re
+import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+from advisories import Advisory, UnreachedError, advisories  # noqa: E402
 from installer import HERE, uv_pip  # noqa: E402
 
 PIN = re.compile(r"^([\w.-]+)==([^\s;]+)", re.MULTILINE)
+LEAST = re.compile(r"^([\w.-]+)>=(\d[\w.]*)", re.MULTILINE)
 # Data, with a date for a version.
 DATED = {"certifi", "pytz", "tzdata"}
+# Those of scripts/lib/patched.py.
+PATCHED = ("neutron", "nova")
+
+# A name and a version.
+Least = list[tuple[str, str]]
 
 
-def fixes_of(lock: str, services: set[str]) -> list[str]:
-    """Let services move within their release, and libraries by their last number: upstream tests no other versions together."""
+@functools.cache
+def warn(text: str) -> None:
+    """Print it once."""
+    print(f"warning: {text}", file=sys.stderr)
+
+
+def numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
+def fixes_of(lock: str, services: set[str], least: Least) -> list[str]:
+    """Let services move within their release, and libraries by their last number: upstream tests no other versions together.
+
+    A library moves further only to reach a version in `least`.
+    """
+    versions = dict(PIN.findall(lock))
+    for name, version in least:
+        versions[name] = max(versions.get(name, version), version, key=numbers)
     return [
-        f"{name}>={version}" + ("" if name in services | DATED else f",=={'.'.join(version.split('.')[:2])}.*")
-        for name, version in PIN.findall(lock)
+        f"{name}>={version}" + ("" if name in services | DATED else f",=={'.'.join([*version.split('.'), '0'][:2])}.*")
+        for name, version in versions.items()
     ]
 
 
-def resolve(wanted: Path, limits: list[str], options: list[str]) -> str:
-    with tempfile.NamedTemporaryFile("w") as file:
-        print(*limits, sep="\n", file=file, flush=True)
+def resolve(wanted: str, limits: list[str], options: list[str]) -> str:
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "wanted").write_text(wanted)
+        Path(folder, "limits").write_text("\n".join(limits))
+        files = [f"{folder}/wanted", "--constraints", f"{folder}/limits"]
         try:
-            return uv_pip("compile", wanted, "--constraints", file.name, "--generate-hashes", "--no-header", "--no-annotate", *options)
+            return uv_pip("compile", *files, "--generate-hashes", "--no-header", "--no-annotate", *options)
         except SystemExit as error:
             # A locked version that was withdrawn without a successor must not block all other fixes. uv takes it only by its number.
             yanked = re.findall(r"(\S+==\S+)\s+was\s+yanked", str(error))
@@ -35,25 +63,88 @@ def resolve(wanted: Path, limits: list[str], options: list[str]) -> str:
             kept = [pin for pin in yanked if pin in locked and pin not in limits]
             if not kept:
                 raise
-    print(f"warning: {', '.join(kept)} stays, though PyPI has withdrawn it: there is no successor", file=sys.stderr)
+    warn(f"{', '.join(kept)} stays, though PyPI has withdrawn it: there is no successor")
     return resolve(wanted, limits + kept, options)
+
+
+def misfit(name: str, version: str) -> str:
+    """Why our patches don't fit this version. Empty if they do."""
+    with tempfile.TemporaryDirectory() as site:
+        uv_pip("install", "--no-deps", "--target", site, f"{name}=={version}")
+        done = subprocess.run([sys.executable, HERE.parent / "lib/patched.py", site], capture_output=True, text=True, check=False)
+        return done.stderr.replace(f"{site}/", "").split(". Fix:")[0] if done.returncode else ""
+
+
+def held_back(before: dict[str, str], after: dict[str, str]) -> list[str]:
+    """The environment wouldn't build with such a version, and all other services would wait for their fixes."""
+    held = []
+    for name in PATCHED:
+        if name in before and after.get(name, before[name]) != before[name] and (reason := misfit(name, after[name])):
+            warn(f"{name} stays at {before[name]}, not {after[name]}: {reason}. Fix: update openstack-ha")
+            held.append(f"{name}=={before[name]}")
+    return held
+
+
+def first_fix(advisory: Advisory, version: str) -> Least:
+    later = [each for each in advisory.fixed_in if numbers(each) > numbers(version)]
+    return [(advisory.package, min(later, key=numbers))] if later else []
+
+
+def with_advisories(lock: str, resolving: Callable[[Least], str], patched: list[str]) -> str:
+    """Raise each package to the first version that closes its advisories, if the others allow that. Comments name the rest."""
+    versions = dict(PIN.findall(lock))
+    found = advisories(versions)
+    least: Least = []
+    for fix in sorted({fix for each in found for fix in first_fix(each, versions[each.package])}):
+        try:
+            lock = resolving([*least, fix])
+            least.append(fix)
+        except SystemExit:
+            warn(f"{fix[0]} {fix[1]} has a fix, and doesn't fit this release's other packages")
+    now = dict(PIN.findall(lock))
+    changed = {name: version for name, version in now.items() if versions.get(name) != version}
+    left = {each for each in found if each.package in now and each.package not in changed} | advisories(changed)
+    lines = sorted(f"{each.package} {now[each.package]} has {each.name}" for each in left if each.name not in patched)
+    for line in lines:
+        warn(f'{line}. Fix: see "Carry a patch" in docs/updates.md')
+    return "".join(f"# Open: {line}\n" for line in lines) + lock
+
+
+def brought_up_to_date(lock: str, wanted: str, options: list[str], patched: list[str]) -> str:
+    services = {name for name, _ in PIN.findall(wanted)}
+    held: list[str] = []
+
+    def resolving(more: Least) -> str:
+        return resolve(wanted, fixes_of(lock, services, LEAST.findall(wanted) + more) + held, options)
+
+    newest = resolving([])
+    held += held_back(dict(PIN.findall(lock)), dict(PIN.findall(newest)))
+    if held:
+        newest = resolving([])
+    try:
+        return with_advisories(newest, resolving, patched)
+    except UnreachedError as error:
+        warn(f"OpenStack's packages were not checked against advisories: {error}. Fix: read https://security.openstack.org/")
+        return f"# Not checked against advisories.\n{newest}"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release")
     parser.add_argument("--until", help="leave out what was published after this time")
+    parser.add_argument("--with", dest="more", action="append", default=[], metavar="PACKAGE", help="add this one")
+    parser.add_argument("--patched", action="append", default=[], metavar="CVE", help="the site has a patch for this one")
     source = parser.add_mutually_exclusive_group(required=True)
     source.add_argument("--constraints", type=Path, help="upper-constraints.txt of openstack/requirements, for a first lock file")
     source.add_argument("--fixes", type=Path, help="a lock file to bring up to date")
     given = parser.parse_args()
-    wanted = HERE / f"{given.release}.in"
-    services = {name for name, _ in PIN.findall(wanted.read_text())}
+    wanted = "\n".join([(HERE / f"{given.release}.in").read_text(), *given.more])
+    options = ["--exclude-newer", given.until] if given.until else []
     if given.fixes:
-        limits = fixes_of(given.fixes.read_text(), services)
+        pins = brought_up_to_date(given.fixes.read_text(), wanted, options, given.patched)
     else:
-        limits = [line for line in given.constraints.read_text().splitlines() if line.split("=")[0] not in services]
-    pins = resolve(wanted, limits, ["--exclude-newer", given.until] if given.until else [])
+        free = {name for name, _ in PIN.findall(wanted) + LEAST.findall(wanted)}
+        pins = resolve(wanted, [line for line in given.constraints.read_text().splitlines() if line.split("=")[0].lower() not in free], options)
     print(f"# OpenStack {given.release}\n{pins}", end="")
 
 

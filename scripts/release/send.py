@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copy a release's environment to a host, unless it is there. Usage: send.py PATH_ON_HOST LOCK_FILE < CONNECTION
+"""Copy a release's environment to a host, unless it is there. Usage: send.py PATH_ON_HOST LOCK_FILE [PATCH...] < CONNECTION
 
 CONNECTION is that of a remote command of Pulumi, as JSON.
 """
@@ -42,7 +42,7 @@ ServerAliveInterval 60
 """ + (f"ProxyJump bastion\n{ssh_config(folder, 'bastion', connection['proxy'])}" if "proxy" in connection else "")
 
 
-def main(home: Path, lock: Path) -> None:
+def main(home: Path, lock: Path, *patches: Path) -> None:
     connection = json.load(sys.stdin)
     address = connection["host"]
 
@@ -62,10 +62,10 @@ def main(home: Path, lock: Path) -> None:
 
     if on_host("test", "-d", str(home)) == 0:
         return
-    with archive(home, lock).open("rb") as packed:
+    with archive(home, lock, patches).open("rb") as packed:
         if on_host("sh", "-ec", UNPACK, str(home), stdin=packed):
             sys.exit(f"expected {home} on {address}, got the error above. Fix: see that it has 2 GiB free, then ./cloud up")
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]), Path(sys.argv[2]))
+    main(*map(Path, sys.argv[1:]))

@@ -27,6 +27,11 @@ export const release: Service = {
         ...withParams(check(cloud, host), {
           // For the report.
           final: cloud.finalRelease === cloud.release,
+          ...(cloud.fixes && {
+            patches: cloud.fixes.map(({ closes, digest, file }) =>
+              [file, digest.slice(0, 8), ...closes].join(" "),
+            ),
+          }),
           versions: Object.entries(lockOf(cloud).versions).map((pair) => pair.join(" ")),
         }),
         script: "release/configure.sh",

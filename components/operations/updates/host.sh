@@ -8,11 +8,25 @@ while read -r name from to; do
   if [[ $state == @(|not-installed|config-files) ]]; then
     [[ $from != - ]] || wanted+=("$name=$to")
   elif [[ $to == - ]]; then
-    wanted+=("$name-")
+    # The host may have booted another one since the record was written.
+    [[ $name =~ $KERNEL && $name == *"$(uname -r)"* ]] || wanted+=("$name-")
   elif [[ $state != installed ]] || dpkg --compare-versions "$version" lt "$to"; then
     wanted+=("$name=$to")
   fi
 done < <(param packages)
+
+# Before any service stops: a kernel that doesn't fit would fail while they are down.
+make_room() {
+  local old free needed
+  mapfile -t old < <(printf '%s\n' "${wanted[@]}" | grep -E "$KERNEL.*-\$")
+  ((${#old[@]} == 0)) || install_packages "${old[@]}"
+  printf '%s\n' "${wanted[@]}" | grep -E '^linux-image-[0-9].*=' >/dev/null || return 0
+  # MiB: as much as the largest kernel, twice, because its initrd is written beside the former one.
+  needed=$(find /boot -maxdepth 1 \( -name 'vmlinuz-*' -o -name 'initrd.img-*' \) -printf '%s %f\n' |
+    awk '{ sub(/^[^-]*-/, "", $2); size[$2] += $1 } END { for (each in size) if (size[each] > most) most = size[each]; printf "%d", 2 * most / 2 ^ 20 }')
+  free=$(df --output=avail --block-size=1M /boot | tail -n 1)
+  ((free >= needed)) || fail "expected $needed MiB free in /boot for the new kernel, got $((free)). Fix: remove a kernel that doesn't run"
+}
 
 case $(param phase) in
   look)
@@ -27,6 +41,7 @@ case $(param phase) in
     [[ -z $others ]] || fail "expected only the recorded packages to change, got also $others. Fix: ./cloud update"
     # After a power cut during an update, it would refuse to take the lock.
     apt-get -qq -y --download-only --no-install-recommends --fix-broken -o Debug::NoLocking=1 install "${wanted[@]}"
+    make_room
     ;;
   begin)
     param owed | write_state update/owed

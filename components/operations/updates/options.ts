@@ -39,6 +39,18 @@ const updates = z
         "The lock file in which `./cloud update` lists OpenStack's Python packages. It counts only for its own release. Default: that of openstack-ha.",
       )
       .optional(),
+    patches: z
+      .array(
+        text(
+          /^(?![/-]|(?:.*\/)?\.\.\/)[\w./+-]+\.(?:patch|diff)$/,
+          "is not the path of a patch in the project",
+          "write one such as updates/CVE-2026-12345.patch",
+        ),
+      )
+      .describe(
+        "Files with fixes for OpenStack's Python packages that PyPI doesn't have yet, in the order in which they apply. Default none.",
+      )
+      .default([]),
     sources: z
       .array(
         text(

@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig } from "../../config";
-import { closedBy, type HostUpdate } from "../../config/update-record";
+import { closedBy, type HostUpdate, notClosedBy } from "../../config/update-record";
 import { lines } from "../../core/render";
 import type { Service } from "../../core/service";
 
@@ -27,9 +27,16 @@ export const updates: Service = {
         const update = updateOf(cloud, host);
         if (!update) return { absent: [RECORD] };
         const { packages, reboot, restarts } = update;
+        const replaced = notClosedBy(update);
         return {
           files: { [RECORD]: { content: recordText(cloud, update) } },
-          params: { closes: closedBy(update), packages: Object.keys(packages), reboot, restarts },
+          params: {
+            closes: closedBy(update),
+            packages: Object.keys(packages),
+            reboot,
+            ...(replaced.length > 0 && { replaced }),
+            restarts,
+          },
         };
       },
     },
