@@ -32,6 +32,16 @@ esac
 const said = ({ stdout, stderr }: { stdout: string; stderr: string }): string =>
   (stdout + stderr).trimEnd();
 
+serial("the check of volumeBackends fails on a controller that lacks a unit", async (t) => {
+  const r = room(t);
+  r.program("systemctl", "echo not-found");
+  const script = `${r.usePrograms}${readScript("cinder-backends/verify.sh")}\nverified 0`;
+  const check = (backends: string[]) =>
+    r.apply(step({ params: { backends, helpers: ["tgt.service"] }, script }));
+  t.regex(said(await check(["controllers@lvm"])), /expected tgt.service, .* no such unit/);
+  t.is((await check([])).status, 0);
+});
+
 // ---- OVN --------------------------------------------------------------------------------------------------------
 
 const SERVERS = (...lines: string[]): string =>

@@ -61,7 +61,7 @@ const HOSTS: [example: string, host: string, has: string[], lacks: string[]][] =
   ["two-ports", "node1", ["external:br-ex:br0", "password = ${secret:ldap-bind}", "use_tls = false"], ["zz-br0.network"]],
   ["provider-vlans", "hv1", ["filesystem_store_datadir = /srv/images", '"hv4": "qcow2"'], ["/etc/ceph", "/etc/cinder", "secret:ceph"]],
   ["mixed-hardware", "birch", ["uplink.sh stop - external:br-ex:enp4s0", '"cluster": {}'], []],
-  ["two-servers", "ctl1", ["enabled_backends = lvm", "backend_host = controllers", "Wants=iscsid.service tgt.service"], ["/etc/ceph"]],
+  ["two-servers", "ctl1", ["enabled_backends = lvm", "backend_host = controllers", "Wants=iscsid.service tgt.service", '"tgt"'], ["/etc/ceph", "HandlePowerKey", "multipathd", "[os_brick]"]],
 ];
 
 for (const [example, host, has, lacks] of HOSTS) {
@@ -73,6 +73,32 @@ for (const [example, host, has, lacks] of HOSTS) {
     );
     t.deepEqual(
       lacks.filter((each) => text.includes(each)),
+      [],
+    );
+  });
+}
+
+const ARRAY = {
+  name: "array",
+  driver: "cinder.volume.drivers.pure.PureISCSIDriver",
+  multipath: true,
+};
+const MODEL = { computeGroups: [{ name: "old", cpuModel: "Nehalem" }], "hosts[0].groups": ["old"] };
+// prettier-ignore
+const ON_REAL_SERVERS: [what: string, changes: Options, has: string[]][] = [
+  ["a host with a BMC ignores its power button", {}, ["HandlePowerKey=ignore"]],
+  ["without a CPU model, only libvirt compares processors", {}, ["skip_cpu_compare_on_dest = true"]],
+  ["with a CPU model, Nova compares them too", MODEL, ["skip_cpu_compare_on_dest = false"]],
+  ["2026.1 migrates memory beside the main connection", { release: "2026.1", "security.tls": "required" }, ["live_migration_parallel_connections = 2"]],
+  ["2025.1 migrates without a cipher that changes keys", { release: "2025.1", "security.tls": "required" }, ["tls-disabled-cipher = AES-256-GCM"]],
+  ["an array gets all its paths", { volumeBackends: [ARRAY] }, ["volume_use_multipath = true", "use_multipath_for_image_xfer = true", "Wants=multipathd.service"]],
+];
+
+for (const [what, changes, has] of ON_REAL_SERVERS) {
+  test(what, (t) => {
+    const text = textOn(cloudOf("three-servers", changes), "node1");
+    t.deepEqual(
+      has.filter((each) => !text.includes(each)),
       [],
     );
   });
@@ -121,6 +147,8 @@ for (const [example, changes, expected] of MISTAKES) {
 // prettier-ignore
 const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
   ["three-servers", {}, /^$/],
+  ["three-servers", { "physicalNetworks[0].tenantVlans": "1000-1100", "neutron.distributedFloatingIps": true }, /port forwarding doesn't reach/],
+  ["three-servers", { volumeBackends: [{ name: "nfs", driver: "cinder.volume.drivers.nfs.NfsDriver" }] }, /volumes that QEMU can't open/],
   ["two-ports", {}, /Corosync can fence/],
   ["three-servers", { firewall: undefined }, /users can also reach SSH/],
   ["three-servers", { physicalNetworks: [], providerNetworks: [] }, /no way outside/],

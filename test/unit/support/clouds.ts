@@ -229,6 +229,7 @@ export const five: SnapshotCloud = {
           to: ["ops@north.example"],
           from: "cloud@north.example",
           server: "mail.north.example:25",
+          hello: "cloud.north.example",
           tls: false,
         },
         {
