@@ -47,9 +47,9 @@ export async function run(stack: string, { lock, to }: Options): Promise<void> {
   ].filter((file) => file !== undefined);
   console.log(
     files.length === 0
-      ? `${lock ? "The lock file is" : "All hosts are"} up to date.`
+      ? "There is nothing to update."
       : forThisStack(
-          `\nCommit ${files.join(" and ")} with the stack file. To apply them: ./cloud up`,
+          `\nCommit ${files.join(" and ")} with the stack file. To apply the update: ./cloud up`,
         ),
   );
 }
@@ -73,7 +73,7 @@ function writeRecord(stack: string, source: Source, record: UpdateRecord): strin
     const open = notClosedBy(group);
     if (open.length > 0)
       console.log(
-        `  fixed only in Debian's copy, not in OpenStack's environment: ${open.join(", ")}. Fix: see "Carry a patch" in docs/updates.md`,
+        `  may stay open in OpenStack's environment: ${open.join(", ")}. Fix: see "Carry a patch" in docs/updates.md`,
       );
   }
   return file;

@@ -4,9 +4,9 @@ import type { HostUpdate, UpdateRecord } from "../../components/config/update-re
 import { scriptFile } from "../../components/core/document";
 import { taskDocument } from "../../components/core/jobs";
 import type { Service } from "../../components/core/service";
-import { grouped } from "../../components/core/text";
-import { aptParams } from "../../components/operations/updates/apt";
-import { updatedUnits } from "../../components/operations/updates/updates";
+import { grouped, some } from "../../components/core/text";
+import { APT_SCRIPTS, aptParams } from "../../components/operations/updates/apt";
+import { runsEnvironment, updatedUnits } from "../../components/operations/updates/updates";
 import { hasEnvironment, lockOf } from "../../components/release/environment";
 import { servicesIn, servicesOf } from "../../components/services";
 
@@ -23,7 +23,7 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
     const task = {
       service: "updates",
       stage: "survey",
-      scripts: ["updates/apt.sh", script],
+      scripts: [...APT_SCRIPTS, script],
       params,
       timeout: SECONDS,
     };
@@ -41,7 +41,6 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
       ...(extraPackages?.({ cloud, services: servicesIn(cloud) }) ?? []),
     ];
 
-  const held = new Map<string, string>();
   const answers = await Promise.all(
     presentHosts(cloud.hosts).map(async (host) => {
       const running = servicesOf(cloud, host).filter(
@@ -53,17 +52,17 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
         patched_packages: hasEnvironment(cloud) ? [] : ["python3-neutron", "python3-nova"],
         services,
       });
-      for (const [kind, name, version, ...reason] of lines)
-        if (kind === "held") held.set(`${name!} ${version!}`, reason.join(" "));
-      return { host, update: hostUpdate(running, lines) };
+      return { host, lines, update: hostUpdate(running, lines) };
     }),
   );
-  for (const [what, reason] of held)
-    console.error(`warning: the update leaves out ${what}: ${reason}. Fix: update openstack-ha`);
+  for (const line of leftOut(answers)) console.error(`warning: ${line}`);
   const due = answers.filter(
     ({ update }) => Object.keys(update.packages).length + update.restarts.length > 0,
   );
-  const groups = grouped(due, ({ update }) => JSON.stringify(update)).map(async (alike) => {
+  const same = grouped(due, ({ host, update }) =>
+    JSON.stringify([update, runsEnvironment(cloud, host)]),
+  );
+  const groups = same.map(async (alike) => {
     const { host, update } = alike[0]!;
     const packages = Object.entries(update.packages).flatMap(([name, { from, to }]) =>
       from && to ? `${name} ${to}` : [],
@@ -73,12 +72,25 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
       if (cves.length > 0) update.packages[name]![use === "runs" ? "closes" : "replaced"] = cves;
     return { hosts: alike.map((each) => each.host.name), ...update };
   });
-  return { format: 1, snapshot, groups: await Promise.all(groups) };
+  return { format: 2, snapshot, groups: await Promise.all(groups) };
+}
+
+/** The newer packages that hosts won't get, and why. */
+export function leftOut(
+  answers: readonly { host: Pick<HostConfig, "name">; lines: readonly (readonly string[])[] }[],
+): string[] {
+  const held = answers.flatMap(({ host, lines }) =>
+    lines.flatMap(([kind, ...words]) => (kind === "held" ? { host, text: words.join(" ") } : [])),
+  );
+  return grouped(held, ({ text }) => text).map(
+    (alike) =>
+      `the update of ${some(alike.map(({ host }) => host.name))} leaves out ${alike[0]!.text}`,
+  );
 }
 
 /** The Python packages in a host's environment. Of Open vSwitch's, the part in C is Debian's. */
 function locked(cloud: Cloud, host: HostConfig): string[] {
-  if (servicesOf(cloud, host).every(({ name }) => name !== "release")) return [];
+  if (!runsEnvironment(cloud, host)) return [];
   return Object.keys(lockOf(cloud).versions).filter((name) => name !== "ovs");
 }
 

@@ -27,7 +27,8 @@ const group = z.strictObject({
 });
 
 const record = z.strictObject({
-  format: z.literal(1),
+  /** 1 has no `replaced`: it lists those CVEs under `closes`. */
+  format: z.literal([1, 2]),
   snapshot: z.string(),
   groups: z.array(group),
 });
@@ -41,6 +42,15 @@ export function parseRecord(text: string): UpdateRecord {
   if (result.success) return result.data;
   const { message, path } = result.error.issues[0]!;
   throw new Error([path.join("."), message].filter(Boolean).join(": "));
+}
+
+/** For format 1 on a host with OpenStack's environment. Only the host knows which Python packages that replaces, so none counts. */
+export function withoutCreditForPython(update: HostUpdate): HostUpdate {
+  const packages = Object.entries(update.packages).map(
+    ([name, each]) =>
+      [name, name.startsWith("python3-") ? { ...each, replaced: each.closes } : each] as const,
+  );
+  return { ...update, packages: Object.fromEntries(packages) };
 }
 
 function named({ packages }: HostUpdate, field: "closes" | "replaced"): string[] {

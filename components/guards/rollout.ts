@@ -4,7 +4,7 @@ import { type Task, taskDocument } from "../core/jobs";
 import type { Service } from "../core/service";
 import { deployedCloud, type State } from "../core/state";
 import { plural } from "../core/text";
-import { aptParams } from "../operations/updates/apt";
+import { APT_SCRIPTS, aptParams } from "../operations/updates/apt";
 import { updatedUnits, updateOf } from "../operations/updates/updates";
 import { hostsRunning, servicesOf } from "../services";
 import { type Applied, appliedSteps, dueHosts } from "./due-updates";
@@ -157,7 +157,7 @@ export class Rollout {
     const { packages, reboot, restarts } = updateOf(this.cloud, host)!;
     return this.apply(host, {
       service: "updates",
-      scripts: ["updates/apt.sh", "updates/verify.sh", "updates/host.sh"],
+      scripts: [...APT_SCRIPTS, "updates/verify.sh", "updates/host.sh"],
       params: {
         ...aptParams(this.cloud.updates),
         owed: [...restarts, ...(reboot ? ["reboot"] : [])],

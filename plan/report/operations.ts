@@ -39,7 +39,7 @@ export function packageUpdates(
     how: packages.length === 1 ? "is updated" : "are updated",
     notice: [
       closes.length > 0 ? `closes ${some(closes, 20)}` : "closes no CVE",
-      ...(replaced ? [`It doesn't close ${some(replaced, 20)} in OpenStack's environment`] : []),
+      ...(replaced ? [`${some(replaced, 20)} may stay open in OpenStack's environment`] : []),
     ].join(". "),
   };
   const restart = {

@@ -45,18 +45,20 @@ upgrade_packages() {
   done
 }
 
-# lacking_lists: the sources that apt would read now, and has no lists of.
+# lacking_lists: the sources that apt would read now, and has no lists of. Without their passwords.
 lacking_lists() {
   local folder uri file
   # shellcheck disable=SC2016 # apt's own variable
   folder=$(apt-get -qq indextargets --no-release-info --format '$(FILENAME)' | sed -n '1s|/[^/]*$||p')
-  apt-get -qq --print-uris update | while read -r uri file _; do
+  # With -qq, it would print nothing.
+  apt-get -o quiet=1 --print-uris update | while read -r uri file _; do
     [[ $file != *_InRelease || -e $folder/$file || -e $folder/${file%InRelease}Release ]] || echo "${uri//\'/}"
-  done
+  done | sed 's|//[^/]*@|//|'
 }
 
 # refresh_lists [--error-on=any]: apt learns where a source keeps its snapshots from that source's newest lists. After the first run it hides
 # those, and would go on without the source. That of security updates is such a one.
+# shellcheck disable=SC2120 # updates/apt.sh passes it
 refresh_lists() {
   local lacking
   apt-get -qq -o DPkg::Lock::Timeout=300 update "$@" || return

@@ -30,6 +30,9 @@ export function aptFiles({ updates }: Cloud): Files {
   };
 }
 
+/** What an update's scripts begin with. They run before the steps, so a host may have the library of an earlier version. */
+export const APT_SCRIPTS = ["lib/packages.sh", "updates/apt.sh"];
+
 /** For updates/apt.sh, which has the next state of the archive before the host's own apt does. */
 export function aptParams(updates: Cloud["updates"]): Record<string, string[]> {
   return { apt: aptOptions(updates, "LIST"), sources: sourceLines(updates) };

@@ -19,7 +19,8 @@ done < <(param packages)
 make_room() {
   local old free needed
   mapfile -t old < <(printf '%s\n' "${wanted[@]}" | grep -E "$KERNEL.*-\$")
-  ((${#old[@]} == 0)) || install_packages "${old[@]}"
+  # One that linux-image-amd64 still depends on has to wait for its successor.
+  if ((${#old[@]})) && [[ $(would install "${old[@]}" | wc -l) == "${#old[@]}" ]]; then install_packages "${old[@]}"; fi
   printf '%s\n' "${wanted[@]}" | grep -E '^linux-image-[0-9].*=' >/dev/null || return 0
   # MiB: as much as the largest kernel, twice, because its initrd is written beside the former one.
   needed=$(find /boot -maxdepth 1 \( -name 'vmlinuz-*' -o -name 'initrd.img-*' \) -printf '%s %f\n' |
@@ -41,7 +42,8 @@ case $(param phase) in
     [[ -z $others ]] || fail "expected only the recorded packages to change, got also $others. Fix: ./cloud update"
     # After a power cut during an update, it would refuse to take the lock.
     apt-get -qq -y --download-only --no-install-recommends --fix-broken -o Debug::NoLocking=1 install "${wanted[@]}"
-    make_room
+    # An update that has begun may have taken its room already.
+    [[ -e $OWED ]] || make_room
     ;;
   begin)
     param owed | write_state update/owed

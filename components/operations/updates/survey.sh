@@ -13,12 +13,15 @@ hold_misfit() {
   if ! reason=$(python3 -c "$(param patched)" "$APT/new/files/usr/lib/python3/dist-packages" 2>&1); then
     source=$(dpkg-query -W -f '${source:Package}' "$1")
     packages_from "$source" | awk '{ printf "\nPackage: %s\nPin: version %s\nPin-Priority: 1001\n", $1, $2 }' >>"$pins"
-    output "held $source $version ${reason%%. Fix:*}"
+    reason=${reason//"$APT/new/files"/}
+    output "held $source $version: ${reason%%. Fix:*}. Fix: update openstack-ha"
   fi
   rm -r "$APT/new"
 }
 
 read_archive
+kept=$(apt-get --simulate --no-install-recommends dist-upgrade | sed -n '/kept back:$/,/^[^ ]/s/^ //p' | xargs)
+[[ -z $kept ]] || output "held $kept, which apt keeps back. Fix: see apt-mark showhold there"
 { [[ ! -e /etc/apt/preferences ]] || cat /etc/apt/preferences; } >"$pins"
 upgrade >"$STEP_DIR/packages"
 for name in $(param patched_packages); do hold_misfit "$name"; done

@@ -1,7 +1,14 @@
 import type { Cloud, HostConfig } from "../../config";
-import { closedBy, type HostUpdate, notClosedBy } from "../../config/update-record";
+import {
+  closedBy,
+  type HostUpdate,
+  notClosedBy,
+  withoutCreditForPython,
+} from "../../config/update-record";
 import { lines } from "../../core/render";
 import type { Service } from "../../core/service";
+import { hasEnvironment } from "../../release/environment";
+import { release } from "../release/release";
 
 export const RECORD = "/etc/openstack-ha/last-update";
 
@@ -27,11 +34,13 @@ export const updates: Service = {
         const update = updateOf(cloud, host);
         if (!update) return { absent: [RECORD] };
         const { packages, reboot, restarts } = update;
-        const replaced = notClosedBy(update);
+        const isUnsure = cloud.update?.format === 1 && runsEnvironment(cloud, host);
+        const credited = isUnsure ? withoutCreditForPython(update) : update;
+        const replaced = notClosedBy(credited);
         return {
           files: { [RECORD]: { content: recordText(cloud, update) } },
           params: {
-            closes: closedBy(update),
+            closes: closedBy(credited),
             packages: Object.keys(packages),
             reboot,
             ...(replaced.length > 0 && { replaced }),
@@ -42,6 +51,10 @@ export const updates: Service = {
     },
   },
 };
+
+export function runsEnvironment(cloud: Cloud, { roles }: HostConfig): boolean {
+  return hasEnvironment(cloud) && release.roles.some((role) => roles.includes(role));
+}
 
 export function updateOf({ update }: Cloud, { name }: HostConfig): HostUpdate | undefined {
   return update?.groups.find(({ hosts }) => hosts.includes(name));
