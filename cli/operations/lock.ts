@@ -5,7 +5,7 @@ import { changedVersions, parseLock } from "../../components/config/release";
 import { ROOT, scriptPath } from "../../components/core/paths";
 import { collect } from "../../components/core/process";
 import { plural, some } from "../../components/core/text";
-import { hasEnvironment, lockFile, lockOf } from "../../components/release/environment";
+import { hasEnvironment, hasOwnLock, lockFile, lockOf } from "../../components/release/environment";
 import { writeOption } from "../project/stack-edit";
 
 /**
@@ -24,18 +24,24 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
     ...cloud.volumeBackends.flatMap(({ pythonPackages }) =>
       pythonPackages.map((name) => `--with=${name}`),
     ),
-    ...(cloud.fixes ?? []).flatMap(({ closes }) => closes.map((cve) => `--patched=${cve}`)),
+    ...(cloud.fixes ?? []).flatMap(({ closes, file }) => [
+      `--patch=${path.join(ROOT, file)}`,
+      ...closes.map((cve) => `--patched=${cve}`),
+    ]),
   ]);
   if (status !== 0) throw new Error(stderr.trim());
   process.stderr.write(stderr);
   const changed = changedVersions(lockOf(cloud).versions, parseLock(stdout).versions);
-  if (changed.length === 0) return undefined;
+  // Its comments name the open advisories.
+  const isStale = hasOwnLock(cloud) && fs.readFileSync(lockFile(cloud), "utf8") !== stdout;
+  if (changed.length === 0 && !isStale) return undefined;
   const file = `updates/${stack}-${release}.txt`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
   fs.writeFileSync(path.join(ROOT, file), stdout);
   if (cloud.updates.lock !== file) writeOption(stack, ["updates", "lock"], file);
-  console.log(
-    `OpenStack ${release}\n  ${plural(changed.length, "package")}: ${some(changed)}\n  restarts: all its services`,
-  );
+  if (changed.length > 0)
+    console.log(
+      `OpenStack ${release}\n  ${plural(changed.length, "package")}: ${some(changed)}\n  restarts: all its services`,
+    );
   return file;
 }

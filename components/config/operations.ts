@@ -1,18 +1,18 @@
 import type { Receiver } from "./given-secrets";
-import { parseFix, parseLock } from "./release";
+import { DEBIANS_RELEASE, parseFix, parseLock } from "./release";
 import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
 /** The rules for `backup`, `logs`, `monitoring`, `release` and `updates`. */
-export function checkOperations(candidate: Candidate, report: Report): void {
+export function checkOperations(candidate: Candidate, report: Report, warn: Report): void {
   const { backup, logs } = candidate.settings;
   for (const [name, block] of Object.entries({ backup, logs }))
     if (block?.authority) read(`${name}.authority`, block.authority, candidate.texts, report);
   checkRepository(candidate, report);
   checkReceivers(candidate, report);
   checkUpdates(candidate, report);
-  checkRelease(candidate, report);
+  checkRelease(candidate, report, warn);
 }
 
 function checkRepository({ settings: { backup } }: Candidate, report: Report): void {
@@ -105,7 +105,15 @@ function recordProblem(text: string | undefined, snapshot = "none"): string | un
 function checkRelease(
   { settings: { finalRelease, release, updates }, texts }: Candidate,
   report: Report,
+  warn: Report,
 ): void {
+  // No error, because the way back from an upgrade is one changed line.
+  if (release === DEBIANS_RELEASE && updates?.patches.length)
+    warn(
+      "updates.patches",
+      `has no effect: OpenStack ${release} comes from Debian's packages`,
+      "remove it",
+    );
   if (finalRelease && release && finalRelease > release)
     report(
       "finalRelease",

@@ -53,7 +53,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkTexts(candidate, report);
   checkSecurity(candidate, report, warn);
   checkLogin(candidate, report, warn);
-  checkOperations(candidate, report);
+  checkOperations(candidate, report, warn);
   checkSecrets(candidate, report);
   checkFormer(candidate, report);
   return { mistakes, warnings };

@@ -17,7 +17,7 @@ export function releaseRefusals(cloud: Cloud, state: State, journal: Journal): s
 function lockRefusals(cloud: Cloud): string[] {
   if (!hasEnvironment(cloud)) return [];
   return cloud.volumeBackends.flatMap(({ pythonPackages }, i) => {
-    const lacking = pythonPackages.filter((name) => !(name in lockOf(cloud).versions));
+    const lacking = pythonPackages.filter((name) => !Object.hasOwn(lockOf(cloud).versions, name));
     return lacking.length > 0
       ? `volumeBackends[${i}].pythonPackages: the lock file lacks ${lacking.join(", ")}. Fix: ./cloud update --lock`
       : [];

@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from advisories import Advisory, UnreachedError, advisories  # noqa: E402
+from fixes import concerns, try_fix  # noqa: E402
 from installer import HERE, uv_pip  # noqa: E402
 
 PIN = re.compile(r"^([\w.-]+)==([^\s;]+)", re.MULTILINE)
@@ -67,21 +68,27 @@ def resolve(wanted: str, limits: list[str], options: list[str]) -> str:
     return resolve(wanted, limits + kept, options)
 
 
-def misfit(name: str, version: str) -> str:
-    """Why our patches don't fit this version. Empty if they do."""
+@functools.cache
+def misfit(name: str, version: str, patches: tuple[Path, ...]) -> str:
+    """Why the site's patches or ours don't fit this version. Empty if they do."""
+    if name not in PATCHED and not patches:
+        return ""
     with tempfile.TemporaryDirectory() as site:
-        uv_pip("install", "--no-deps", "--target", site, f"{name}=={version}")
+        uv_pip("install", "--no-deps", "--link-mode=copy", "--target", site, f"{name}=={version}")
+        for file in patches:
+            if concerns(Path(site), file) and (reason := try_fix(Path(site), file)):
+                return reason
         done = subprocess.run([sys.executable, HERE.parent / "lib/patched.py", site], capture_output=True, text=True, check=False)
-        return done.stderr.replace(f"{site}/", "").split(". Fix:")[0] if done.returncode else ""
+        return done.stderr.replace(f"{site}/", "").split(". Fix:")[0] + ". Fix: update openstack-ha" if done.returncode else ""
 
 
-def held_back(before: dict[str, str], after: dict[str, str]) -> list[str]:
+def held_back(before: dict[str, str], after: dict[str, str], patches: tuple[Path, ...]) -> list[str]:
     """The environment wouldn't build with such a version, and all other services would wait for their fixes."""
     held = []
-    for name in PATCHED:
-        if name in before and after.get(name, before[name]) != before[name] and (reason := misfit(name, after[name])):
-            warn(f"{name} stays at {before[name]}, not {after[name]}: {reason}. Fix: update openstack-ha")
-            held.append(f"{name}=={before[name]}")
+    for name, version in before.items():
+        if after.get(name, version) != version and (reason := misfit(name, after[name], patches)):
+            warn(f"{name} stays at {version}. With {after[name]}, {reason}")
+            held.append(f"{name}=={version}")
     return held
 
 
@@ -110,17 +117,27 @@ def with_advisories(lock: str, resolving: Callable[[Least], str], patched: list[
     return "".join(f"# Open: {line}\n" for line in lines) + lock
 
 
-def brought_up_to_date(lock: str, wanted: str, options: list[str], patched: list[str]) -> str:
+def brought_up_to_date(lock: str, wanted: str, options: list[str], patches: tuple[Path, ...], patched: list[str]) -> str:
     services = {name for name, _ in PIN.findall(wanted)}
-    held: list[str] = []
 
     def resolving(more: Least) -> str:
-        return resolve(wanted, fixes_of(lock, services, LEAST.findall(wanted) + more) + held, options)
+        limits = fixes_of(lock, services, LEAST.findall(wanted) + more)
+        while True:
+            found = resolve(wanted, limits, options)
+            held = held_back(dict(PIN.findall(lock)), dict(PIN.findall(found)), patches)
+            if not held:
+                return found
+            limits += held
 
-    newest = resolving([])
-    held += held_back(dict(PIN.findall(lock)), dict(PIN.findall(newest)))
-    if held:
+    try:
         newest = resolving([])
+    except SystemExit as error:
+        # The lock file can be newer than the state of Debian's archive that a site's mirror has.
+        if not options or "No solution found" not in str(error):
+            raise
+        options = []
+        newest = resolving([])
+        warn("OpenStack's packages move to today's versions: the lock file needs some that the index didn't have at the given time")
     try:
         return with_advisories(newest, resolving, patched)
     except UnreachedError as error:
@@ -133,6 +150,7 @@ def main() -> None:
     parser.add_argument("release")
     parser.add_argument("--until", help="leave out what was published after this time")
     parser.add_argument("--with", dest="more", action="append", default=[], metavar="PACKAGE", help="add this one")
+    parser.add_argument("--patch", type=Path, action="append", default=[], metavar="FILE", help="take no version that this doesn't fit")
     parser.add_argument("--patched", action="append", default=[], metavar="CVE", help="the site has a patch for this one")
     source = parser.add_mutually_exclusive_group(required=True)
     source.add_argument("--constraints", type=Path, help="upper-constraints.txt of openstack/requirements, for a first lock file")
@@ -141,10 +159,11 @@ def main() -> None:
     wanted = "\n".join([(HERE / f"{given.release}.in").read_text(), *given.more])
     options = ["--exclude-newer", given.until] if given.until else []
     if given.fixes:
-        pins = brought_up_to_date(given.fixes.read_text(), wanted, options, given.patched)
+        pins = brought_up_to_date(given.fixes.read_text(), wanted, options, tuple(given.patch), given.patched)
     else:
         free = {name for name, _ in PIN.findall(wanted) + LEAST.findall(wanted)}
-        pins = resolve(wanted, [line for line in given.constraints.read_text().splitlines() if line.split("=")[0].lower() not in free], options)
+        limits = [line for line in given.constraints.read_text().splitlines() if line.split("=")[0].lower() not in free]
+        pins = resolve(wanted, limits, options)
     print(f"# OpenStack {given.release}\n{pins}", end="")
 
 
