@@ -3,7 +3,7 @@ import test, { type ExecutionContext } from "ava";
 import { RUNNER } from "../../components/core/document";
 import { COMMON_NAMESPACES } from "../../components/core/options";
 import { keyParams } from "../../components/openstack/keystone/keys";
-import { hostImage, labHost, stdin } from "../daemons/support/planned";
+import { filesOnly, hostImage, labHost, stdin } from "../daemons/support/planned";
 import { development, five, type SnapshotCloud } from "./support/clouds";
 import type { Image, Said } from "./support/image";
 import { planOf, stepsOf, type Document, type Planned } from "./support/plan";
@@ -70,11 +70,6 @@ function packagesOf(documents: readonly Document[]): string[] {
   return documents
     .filter(({ step }) => step.stage === "install")
     .flatMap(({ params }) => params!.packages as string[]);
-}
-
-/** The files of a step without what it does besides: there is no service manager in the image. */
-function filesOnly(document: Document): string {
-  return JSON.stringify({ ...document, script: undefined });
 }
 
 // ---- The steps themselves ---------------------------------------------------------------------------------------

@@ -3,7 +3,7 @@ import type { Cloud } from "../../config";
 import { acmeSecret } from "../../config/given-secrets";
 import { controllersRenew } from "../../config/security";
 import { type Check, withParams } from "../../core/document";
-import { jobFiles, type Task, timersOf } from "../../core/jobs";
+import { jobFiles, jobUnit, type Task, timersOf } from "../../core/jobs";
 import type { Service, Target } from "../../core/service";
 import { LETS_ENCRYPT } from "../../core/url";
 import { reloadingFiles } from "../haproxy/haproxy";
@@ -65,6 +65,8 @@ export const acme: Service = {
         },
         params: params(target.cloud),
         script: ["acme/certificates.sh", "acme/configure.sh"],
+        // A host gets only the secrets that a step names.
+        secrets: work(target).flatMap(({ secrets = [] }) => secrets),
       }),
     },
     start: {
@@ -74,6 +76,17 @@ export const acme: Service = {
         script: ["acme/certificates.sh", "acme/start.sh", "acme/load.sh", "lib/start-timers.sh"],
       }),
     },
+  },
+  removal: {
+    afterAll: [],
+    content: () => ({
+      // It has a copy of the key.
+      directories: { [FOLDER]: { mode: "0700", purge: true } },
+      params: { job: `${jobUnit("acme")}.service`, units: TIMERS },
+      script: ["lib/stop-units.sh", "acme/stop.sh"],
+    }),
+    notice:
+      "clients of the public APIs: they get the certificate of `tls.certificate` again, and nothing renews it",
   },
 };
 

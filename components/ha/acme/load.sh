@@ -6,16 +6,19 @@ reload_haproxy() {
     fail "expected haproxy to reload, got: $(unit_problem haproxy.service)"
 }
 
-# The check of MariaDB reports a database that doesn't answer. A check has no part in this: the timer comes within minutes.
+# It outlasts a run that is killed before the reload.
+due=$STEP_STATE/acme-reload
+replace_for_reload() {
+  touch "$due"
+  replace_served
+}
+
+# The check of MariaDB reports a database that doesn't answer. A certificate that waits is no drift: the timer comes within minutes.
 if ! checking && candidate=$(renewed); then
-  # It outlasts a run that is killed before the reload.
-  due=$STEP_STATE/acme-reload
-  found=$(best "$served" "$candidate")
-  [[ $found != "$candidate" ]] || touch "$due"
-  serve "$found"
+  serve_newest replace_for_reload "$candidate"
   if [[ -e $due ]]; then
     mapfile -t files < <(param files)
     reloaded haproxy.service reload_haproxy "${files[@]}"
-    rm "$due"
+    rm -f "$due"
   fi
 fi

@@ -3,4 +3,5 @@
 
 has_vip && [[ -e $STEP_STATE/started/openstack-job-acme.timer ]] || exit 0
 sql "SELECT error FROM openstack_ha.acme WHERE error != ''" |
-  sed 's/.*/the renewal of the public certificate failed &. Fix: correct that. The next try comes within an hour/' | for_each attention certificate
+  sed 's|.*|the renewal of the public certificate failed &. Fix: see /var/log/openstack-ha/acme-renew.log there. It is tried again each hour|' |
+  for_each attention certificate

@@ -1,16 +1,14 @@
 # shellcheck shell=bash disable=SC2154
 # acme: the controller with the internal VIP orders a certificate when half of the present one's time has passed.
 
-# Let's Encrypt allows five failures in an hour.
-RETRY_SECONDS=3600
+# Between two orders, whatever their result. Let's Encrypt allows five failures in an hour.
+PAUSE_SECONDS=3600
 
 note() { retry_transient_sql sql "UPDATE openstack_ha.acme SET $1"; }
 as_sql() { echo "FROM_BASE64('$(base64 -w 0)')"; }
 
 # The first certificate comes from ./cloud certificate renew, because clients have to trust its CA before they meet it.
 is_stand_in() { [[ $(openssl x509 -in "$1" -noout -subject_hash) == "$(openssl x509 -in "$1" -noout -issuer_hash)" ]]; }
-
-is_due() { ((2 * EPOCHSECONDS >= $(time_of "$1" startdate) + $(time_of "$1" enddate))); }
 
 # order FOLDER: lego saves the certificate there. HAProxy answers the CA's question by itself.
 order() {
@@ -54,16 +52,22 @@ renew() {
   fi
   cat "$STEP_DIR/log"
   # A notice reports it. The job goes on, because this host may still lack the last one.
-  note "error = $(printf 'on %s: %s' "$STEP_HOST" "${error:0:300}" | as_sql)"
+  note "error = $(printf 'on %s: %s' "$STEP_HOST" "${error:0:400}" | as_sql)"
   changed "no new certificate"
 }
 
 [[ -n $(ip -brief address show to "$(param vip)") ]] || exit 0
 # The check of MariaDB reports a database that doesn't answer.
 candidate=$(renewed) || exit 0
-present=$(best "$served" "$candidate")
-if is_stand_in "$present" || ! is_due "$present"; then
+present=$(newest "$candidate" "$served")
+# A restored database has an older one.
+[[ $present != "$served" ]] || note "certificate = $(without_key "$served" | as_sql)"
+start=$(time_of "$present" startdate)
+life=$(($(time_of "$present" enddate) - start))
+pause=$((life / 12 < PAUSE_SECONDS ? life / 12 : PAUSE_SECONDS))
+if is_stand_in "$present" || ((EPOCHSECONDS < start + life / 2)); then
   note "error = '' WHERE error != ''"
-elif [[ $(sql "SELECT error = '' OR tried < $EPOCHSECONDS - $RETRY_SECONDS FROM openstack_ha.acme") == 1 ]]; then
+# A clock that was ahead has left a time in the future.
+elif [[ $(sql "SELECT ABS($EPOCHSECONDS - tried) >= $pause FROM openstack_ha.acme") == 1 ]]; then
   renew
 fi

@@ -1,6 +1,6 @@
 import { RUNNER } from "../../../components/core/document";
 import { Image } from "../../unit/support/image";
-import { inspect, type Planned } from "../../unit/support/plan";
+import { type Document, inspect, type Planned } from "../../unit/support/plan";
 import { documentsOn, labSpecs } from "../../unit/support/rendered";
 
 export const stdin = (plan: Planned, name: string) =>
@@ -8,6 +8,13 @@ export const stdin = (plan: Planned, name: string) =>
 
 export const labHost = (plan: Planned, host: string) =>
   labSpecs(plan).get(`lab-host-${host}`) as { addresses: Record<string, string>; role: string };
+
+/** A step without its script, because an image has no service manager. That of acme stays: it writes a file that HAProxy needs. */
+export function filesOnly(document: Document): string {
+  return JSON.stringify(
+    document.step.service === "acme" ? document : { ...document, script: undefined },
+  );
+}
 
 /** A host before its first step: its image with its name, its addresses, the runner and its secrets. */
 export async function hostImage(
@@ -36,6 +43,18 @@ export function plannedImage(plan: Planned, host: string): Promise<Image> {
   return hostImage(plan, host, (image) => {
     image.must("sysctl -q net.ipv4.ip_nonlocal_bind=1");
     for (const document of documentsOn(plan, host))
-      if (document.files) image.must(RUNNER, JSON.stringify({ ...document, script: undefined }));
+      if (document.files) image.must(RUNNER, filesOnly(document));
   });
+}
+
+/** Starts a daemon that ends with the image. It logs to /tmp/NAME.log. */
+export function startDaemon(image: Image, name: string, command: string): void {
+  image.must(`setsid ${command} </dev/null &>/tmp/${name}.log &`);
+}
+
+/** Writes /tmp/localhost.pem and /tmp/localhost.key for a test's server. */
+export function localCertificate(image: Image): string {
+  image.must(`cd /tmp; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=localhost \\
+-addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout localhost.key -out localhost.pem && chmod 644 localhost.key`);
+  return image.read("/tmp/localhost.pem");
 }

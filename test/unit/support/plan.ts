@@ -129,7 +129,7 @@ async function record(
   );
   pulumi.runtime.setAllConfig(
     config,
-    ["nextSeed", "secrets", "seed"].map((name) => `${project}:${name}`),
+    ["nextSeed", "secrets", "seed", "tlsPrivateKey"].map((name) => `${project}:${name}`),
   );
 
   // The program is its module's body: it runs again only if it is loaded again.
