@@ -74,7 +74,7 @@ function delivery(receiver: Receiver): object {
         pagerduty_configs: [
           {
             description:
-              "{{ .CommonLabels.cloud }}: {{ or .CommonAnnotations.summary .CommonLabels.alertname }}",
+              "{{ with .CommonLabels.cloud }}{{ . }}: {{ end }}{{ or .CommonAnnotations.summary .CommonLabels.alertname }}",
             routing_key_file: file,
             severity: "{{ .CommonLabels.severity }}",
             ...(url && { url }),
