@@ -1,14 +1,11 @@
 import { needHostFiles } from "../../components/access/ssh";
-import { cloudNotices, noticeLines } from "../operations/notices";
+import { cloudNotices, isUrgent, noticeLines } from "../operations/notices";
 import { stackCloud } from "../project/stack";
 import { healthWithin } from "../../components/guards/health";
 import { healthTable } from "../../components/guards/health-table";
 import { some } from "../../components/core/text";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM } from "../program";
-
-/** Topics of notices that count like a failed check. */
-const URGENT = ["backup", "expiry"];
 
 interface Options {
   readonly all?: boolean;
@@ -31,6 +28,5 @@ export async function run(stack: string, { all, json, wait }: Options): Promise<
     });
   for (const line of noticeLines(notices, all)) (json ? console.error : console.log)(line);
   console.log(json ? JSON.stringify(health, null, 1) : healthTable(cloud, health, { all }));
-  const isUrgent = notices.some(({ topic }) => URGENT.includes(topic));
-  return isUrgent || sick.length > 0 ? FOUND_PROBLEM : 0;
+  return notices.some(isUrgent) || sick.length > 0 ? FOUND_PROBLEM : 0;
 }

@@ -18,6 +18,10 @@ export interface Notice {
   readonly host?: string;
 }
 
+/** Whether `status` fails for it. */
+export const isUrgent = ({ topic }: Pick<Notice, "topic">): boolean =>
+  topic === "backup" || topic === "expiry";
+
 /** Lines of one topic, so that none hides another. */
 const MOST_LINES = 8;
 

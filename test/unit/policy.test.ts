@@ -1,8 +1,11 @@
 import { readFileSync } from "node:fs";
 import * as path from "node:path";
+import { mock } from "node:test";
 import test from "ava";
 import { type Judged, RULES, violations } from "../../components/guards/rules";
+import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../../components/ha/haproxy/tls";
 import { tlsKey } from "../../components/secrets";
+import { issued } from "../../components/secrets/x509";
 import { openssl } from "../../cli/commands/certificate";
 import { parsedCloud, readStackFile, type Options, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five } from "./support/clouds";
@@ -65,17 +68,21 @@ const withParams = (params: object): Judged => ({
   ),
 });
 
-const withCertificate = (content: string): Judged => ({
+const withCertificate = (content: string, file = PUBLIC_CERTIFICATE): Judged => ({
   ...dev,
   lab: false,
-  documents: [
-    { ...dev.documents[0]!, files: { "/etc/haproxy/certs/public.pem": { content } } },
-    ...dev.documents,
-  ],
+  documents: [{ ...dev.documents[0]!, files: { [file]: { content } } }, ...dev.documents],
 });
 
+const key = tlsKey({ seed: SEED, stack: "dev", name: "tls-public", version: 1 });
+
+/** One that began years ago. */
+function fromAuthority(daysLeft: number): string {
+  const end = new Date(Date.now() + daysLeft * 86_400_000);
+  return issued({ key, name: "CA" }, { key, name: "cloud" }, ["10.77.3.10"], end);
+}
+
 function selfSigned(days: number): string {
-  const key = tlsKey({ seed: SEED, stack: "dev", name: "tls-public", version: 1 });
   return openssl(["req", "-x509", "-subj", "/CN=10.77.3.10", "-days", String(days)], key);
 }
 
@@ -101,7 +108,7 @@ const BROKEN: Readonly<Record<string, () => Judged>> = {
   "host-certificates-in-date": () => endingIn(-1),
   "host-certificates-last": () => endingIn(29),
   "certificate-in-date": () => withCertificate(expired),
-  "certificate-lasts": () => withCertificate(selfSigned(10)),
+  "certificate-lasts": () => withCertificate(fromAuthority(29)),
   "passphrase-outside-the-lab": () => ({
     ...withCertificate(selfSigned(90)),
     ownPassphrase: false,
@@ -115,6 +122,26 @@ for (const [names, plan] of Object.entries(BROKEN)) {
       t.regex(message, /^.+: expected .+\. Fix: .+[^.]$/);
   });
 }
+
+test("a certificate of six days has to last for two more", (t) => {
+  const plan = withCertificate(selfSigned(6));
+  const after = (days: number): string[] => {
+    const then = Date.now() + days * 86_400_000;
+    const clock = mock.method(Date, "now", () => then);
+    try {
+      return broken(plan);
+    } finally {
+      clock.mock.restore();
+    }
+  };
+  t.deepEqual([3.9, 4.1, 6.1].map(after), [[], ["certificate-lasts"], ["certificate-in-date"]]);
+});
+
+test("the stack's certificate may expire if the controllers renew it, but not a self-signed one", (t) => {
+  t.deepEqual(broken(withCertificate(fromAuthority(-1), STACKS_CERTIFICATE)), []);
+  t.deepEqual(broken(withCertificate(fromAuthority(-1))), ["certificate-in-date"]);
+  t.deepEqual(broken(withCertificate(expired, STACKS_CERTIFICATE)), ["certificate-in-date"]);
+});
 
 test("each rule has a plan that breaks it", (t) => {
   t.deepEqual(
