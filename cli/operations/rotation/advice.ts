@@ -82,7 +82,7 @@ export function leftToOperator(cloud: Cloud): string[] {
       : []),
     ...(cloud.tls
       ? [
-          "The public certificate has its old key. Unset tlsPrivateKey, get a new certificate, and revoke the old one.",
+          "The public certificate has its old key. Unset tlsPrivateKey, raise secretVersions.tls-public, get a new certificate, and revoke the old one.",
         ]
       : []),
     ...(cloud.backup
