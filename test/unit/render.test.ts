@@ -80,6 +80,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "highAvailability",
       "tls.acme.directory",
       "tls.acme.dns",
+      "tls.acme.variables",
       "fencing.method",
       "ceph.encrypt",
       "instanceHa.enabled",

@@ -93,7 +93,7 @@ export const acme: Service = {
 function params(cloud: Cloud): NonNullable<Task["params"]> {
   return {
     authority: cloud.tls!.authority ? AUTHORITY : "",
-    files: reloadingFiles(cloud),
+    haproxy_files: reloadingFiles(cloud),
     name: cloud.tls!.name,
     served: PUBLIC_CERTIFICATE,
     stacks: STACKS_CERTIFICATE,

@@ -17,7 +17,7 @@ replace_for_reload() {
 if ! checking && candidate=$(renewed); then
   serve_newest replace_for_reload "$candidate"
   if [[ -e $due ]]; then
-    mapfile -t files < <(param files)
+    mapfile -t files < <(param haproxy_files)
     reloaded haproxy.service reload_haproxy "${files[@]}"
     rm -f "$due"
   fi
