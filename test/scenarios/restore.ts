@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import test from "ava";
+import type { Json } from "../../components/access/openstack";
 import { readState } from "../../components/core/state";
 import { collect } from "../../components/core/process";
 import { readNote } from "../sites/support/site";
@@ -8,6 +9,17 @@ import { power, printed } from "../support/lab";
 import { temporaryFolder } from "../unit/support/runner";
 import { CONTROLLERS, site } from "./support/lab";
 import { needProduction, OUTSIDE } from "./support/production";
+import {
+  act,
+  bootWith,
+  checksums,
+  extend,
+  fill,
+  type History,
+  IMAGE_DATA,
+  makeHistory,
+  repair,
+} from "./support/since-backup";
 
 // All controllers lose their system disks, and are restored from a backup. Adds cmp1, cmp2, monitoring and backups.
 
@@ -66,19 +78,26 @@ test.serial("a lost state comes back", async (t) => {
   );
 });
 
+let history: History;
+let sums: string[];
+
+const inCeph = (volume: string): string => `volumes/volume-${volume}`;
+const volumeImages = (): string[] => Object.values(history.volumes).map(inCeph);
+
 test.serial("all controllers lose their system disks, and no older row", async (t) => {
   await site.on(
     "ctl1",
     "ceph auth get-or-create client.mine mon 'allow r' && ceph config set osd osd_max_scrubs 2",
   );
-  const older = await rows();
-  t.is(await site.cloud("backup"), 0);
-  const guests = await tenant(site);
-  await guests.prepare();
-  const [server, volume] = await Promise.all([
-    guests.boot("young", "cmp2"),
-    guests.volume("young"),
-  ]);
+  let older: string[] = [];
+  history = await makeHistory(async () => {
+    older = await rows();
+    t.is(await site.cloud("backup"), 0);
+  });
+  const images = [...volumeImages(), `vms/${history.servers.young}_disk`];
+  await fill(images);
+  sums = await checksums(images);
+  t.is(new Set(sums).size, images.length);
   await Promise.all(CONTROLLERS.map((host) => power(site.lab, "off", host)));
 
   const begun = Date.now();
@@ -89,9 +108,13 @@ test.serial("all controllers lose their system disks, and no older row", async (
     older.filter((row) => !now.has(row)),
     [],
   );
+  const { servers, volumes } = history;
+  t.true(site.console.includes(`  volume ${volumes.young} is younger than the backup`));
   t.regex(
     site.console,
-    new RegExp(`Younger than the backup.*\n  server ${server.id} .*\n  volume ${volume} .*\nFix`),
+    new RegExp(
+      `Younger than the backup.*\n  server ${servers.young} .*\nDeleted.*\n  server ${servers.deleted}\nFix`,
+    ),
   );
   t.is(
     await site.on(
@@ -102,13 +125,59 @@ test.serial("all controllers lose their system disks, and no older row", async (
   );
 });
 
+test.serial(
+  "before any repair, Cinder refuses a size that would cut the grown volume",
+  async (t) => {
+    await t.throwsAsync(extend(history.volumes.grown, 2), { message: /HTTP 400/ });
+  },
+);
+
+test.serial("the repair gives each volume its status, and younger things a record", async (t) => {
+  t.log(await repair());
+  const [api, { image, snapshot, volumes }] = [await site.admin(), history];
+  const status = async (kind: string, id: string): Promise<unknown> =>
+    (await api.get<Json>("volumev3", `/${kind}s/${id}`, kind)).status;
+  t.is(await status("volume", volumes.attached), "in-use");
+  t.is(await status("volume", volumes.young), "maintenance");
+  t.is(await status("snapshot", snapshot), "available");
+  const headers = { "X-Auth-Token": api.header };
+  const file = await fetch(`${api.endpoint("image")}/v2/images/${image}/file`, { headers });
+  t.is(await file.text(), IMAGE_DATA);
+});
+
+test.serial(
+  "after every line of the advice in docs/backup.md, all checksums are equal",
+  async (t) => {
+    const [api, guests, { servers, volumes }] = [await site.admin(), await tenant(site), history];
+    const { deleted, shelved, young } = servers;
+    await site.on("cmp2", `virsh destroy ${young}`);
+    await site.on("ctl1", `rbd --id cinder cp vms/${young}_disk ${inCeph(young)}`);
+    await repair();
+    await site.on("cmp2", `virsh undefine ${young} --nvram`);
+    await api.removeAll("compute", "/servers", "servers", ({ id }) => id === deleted);
+    for (const id of [volumes.detached, volumes.young]) await guests.volumeIs(id, "available");
+    t.deepEqual(await checksums([...volumeImages(), inCeph(young)]), sums);
+
+    // Only now, because a server writes to its disk when it boots.
+    await api.ask("POST", "volumev3", `/volumes/${young}/action`, {
+      "os-set_bootable": { bootable: true },
+    });
+    await guests.prepare();
+    const again = await bootWith(guests, "cmp2", young, "root");
+    t.teardown(() =>
+      api.removeAll("compute", "/servers", "servers", ({ id }) => [again, shelved].includes(id)),
+    );
+    await act(shelved, { "os-start": null });
+    await guests.isActive(shelved);
+    t.regex(await printed("restore --compare"), /^The databases agree/m);
+  },
+);
+
 test.serial("the older server reads and writes its volume, and gets another", async (t) => {
   const guests = await tenant(site);
   const old = await keptServer(site, guests);
   await guests.reached(old);
-  await (
-    await site.admin()
-  ).ask("POST", "compute", `/servers/${old.id}/action`, { reboot: { type: "HARD" } });
+  await act(old.id, { reboot: { type: "HARD" } });
   await guests.isActive(old.id);
   await guests.reached(old);
   t.is(
@@ -118,6 +187,11 @@ test.serial("the older server reads and writes its volume, and gets another", as
     ),
     "kept",
   );
+  t.is(
+    await guests.ssh(old.floating, "cat /sys/block/vdc/serial"),
+    history.volumes.attached.slice(0, 20),
+  );
+  await guests.detach(old, history.volumes.attached);
   const later = await guests.volume("later");
   t.is(await guests.attach(old, later), "/dev/vdc");
   await guests.detach(old, later);
