@@ -7,7 +7,7 @@ import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { optionsOf, SEED } from "../fixtures/config/fixtures";
 import { losses, preview } from "./released/judge";
-import { differences, LAST_RELEASE } from "./released/last";
+import { differences, fixedSteps, LAST_RELEASE, withoutHosts } from "./released/last";
 import { readRecording, type Recording, Site, STACK, STACK_FILE } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
@@ -43,9 +43,13 @@ for (const [commit, harmless] of Object.entries(RELEASES)) {
 
 // last-release.test.ts has the lab that `init` wrote.
 for (const backend of ["lab", "libvirt", "inventory"]) {
-  test.serial(`${backend} of ${LAST_RELEASE} keeps its URNs, and no daemon restarts`, async (t) => {
-    t.deepEqual(differences(await preview(readRecording(`${LAST_RELEASE}-${backend}`))), []);
-  });
+  test.serial(
+    `${backend} of ${LAST_RELEASE} keeps its URNs, and only fixed steps change`,
+    async (t) => {
+      const found = differences(await preview(readRecording(`${LAST_RELEASE}-${backend}`)));
+      t.deepEqual(withoutHosts(found), fixedSteps(backend));
+    },
+  );
 }
 
 test("a recorded stack file leaves the release and TLS to the defaults of its time", (t) => {
@@ -58,13 +62,13 @@ test.serial("an aliased URN and a changed step, also in a bundle, are refused", 
   const text = JSON.stringify(readRecording(`${LAST_RELEASE}-lab`))
     .replaceAll(`${CLOUD}::cloud"`, `${CLOUD}::former"`)
     .replaceAll("timeout connect 1s", "timeout connect 2s")
-    .replaceAll("[libvirt]", "[former]");
+    .replaceAll("metadata_proxy_shared_secret", "former");
   const found = differences(await preview(JSON.parse(text) as Recording));
   for (const line of [
     `gone urn:pulumi:${STACK}::openstack-ha::${CLOUD}::former`,
     `new urn:pulumi:${STACK}::openstack-ha::${CLOUD}::cloud`,
     "update haproxy-configure-ctl1 stdin",
-    "update nova-compute-configure-cmp1 stdin",
+    "update neutron-metadata-configure-cmp1 stdin",
   ])
     t.true(found.includes(line), `expected ${line}, got ${found.join(", ")}`);
 });

@@ -488,6 +488,7 @@ test("a start step carries the digest of its host's configure step", (t) => {
         ceph: ["ceph", "ceph-client"],
         "ceph-mds": ["ceph-client"],
         "cinder-backup": [service, "cinder"],
+        haproxy: [service, ...(steps.has(`acme-configure-${host}`) ? ["acme"] : [])],
         "manila-share": [service, "manila"],
       }[service] ?? [service];
       const digest = createHash("sha256")

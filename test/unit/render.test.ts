@@ -87,6 +87,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       // These exclude what it sets.
       "logs.tls",
       "updates.lock",
+      "updates.patches",
       "backup.accessKey",
       "backup.authority",
       "backup.restore.id",
@@ -228,6 +229,8 @@ test("a unit is started again for each file that its configure step writes", (t)
                 file,
               ),
           )
+          // Each new QEMU reads it.
+          .filter((file) => file !== "/etc/gnutls/config")
           // Certificates and limits are loaded without a restart.
           .filter(
             (file) =>

@@ -1,6 +1,6 @@
 import { changes, losses, otherUrns, type Previewed } from "./judge";
 
-/** This code has to preview the states of this release with the same URNs, and with no change but those of `EXPECTED`. */
+/** This code has to preview the states of this release with the same URNs, and with no change but those of `EXPECTED` and `fixedSteps`. */
 export const LAST_RELEASE = "a54220de";
 
 /** Lines of `changes` that restart nothing, each with the reason. A new release empties the list. */
@@ -25,4 +25,45 @@ export function differences(previewed: Previewed): string[] {
     ...changes(previewed).filter((line) => !isExpected(line)),
     ...losses(previewed),
   ];
+}
+
+/** The services whose files a fix has changed in all clouds, each with the reason. A new release empties these lists too. */
+const FIXED = [
+  // A helper for restores, which no daemon reads.
+  "ceph",
+  // Uploads of imported images with 2025.1, and newer libraries with 2026.1.
+  "cinder",
+  // A login in any domain.
+  "horizon",
+  // Notices follow a certificate's lifetime.
+  "housekeeping",
+  // Live migration on real servers.
+  "nova-compute",
+  // It detaches the volumes of deleted servers.
+  "unfinished",
+];
+
+const stepsOf = (...services: readonly string[]): string[] =>
+  services.flatMap((name) => [`${name}-configure stdin`, `${name}-start stdin`]);
+
+const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
+  // The lock file of 2026.1 has security fixes.
+  init: [
+    ...stepsOf("glance", "keystone", "neutron", "neutron-metadata", "nova", "placement"),
+    "release-configure stdin",
+    "release-copy create",
+  ],
+  // The power button, and the alert for a certificate's end.
+  inventory: ["base-configure stdin", "exporters-start stdin", ...stepsOf("prometheus")],
+};
+
+/** What `withoutHosts` has to give for the `differences` of a recording. */
+export function fixedSteps(recording: string): string[] {
+  return [...stepsOf(...FIXED), ...(FIXED_IN[recording] ?? [])]
+    .map((each) => `update ${each}`)
+    .sort();
+}
+
+export function withoutHosts(lines: readonly string[]): string[] {
+  return [...new Set(lines.map((line) => line.replace(/^(update \S+)-[a-z]+\d+ /, "$1 ")))].sort();
 }

@@ -28,6 +28,7 @@ receivers:
       - to: ops@north.example
         from: cloud@north.example
         smarthost: mail.north.example:25
+        hello: cloud.north.example
         require_tls: false
         send_resolved: true
   - name: on-call

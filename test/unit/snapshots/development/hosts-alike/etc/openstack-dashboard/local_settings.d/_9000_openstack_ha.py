@@ -4,6 +4,7 @@ os.environ.update({"http_proxy":"http://127.0.0.1:9","https_proxy":"http://127.0
 ALLOWED_HOSTS = ["10.77.3.10", "10.77.0.10"]
 OPENSTACK_KEYSTONE_URL = "http://10.77.0.10:5000/v3"
 OPENSTACK_ENDPOINT_TYPE = "internalURL"
+OPENSTACK_KEYSTONE_MULTIDOMAIN_SUPPORT = True
 SESSION_ENGINE = "django.contrib.sessions.backends.db"
 DATABASES = {
     "default": {

@@ -4,6 +4,7 @@ os.environ.update({"http_proxy":"http://127.0.0.1:9","https_proxy":"http://127.0
 ALLOWED_HOSTS = ["198.51.100.250", "172.20.0.250", "cloud.north.example"]
 OPENSTACK_KEYSTONE_URL = "https://172.20.0.250:5000/v3"
 OPENSTACK_ENDPOINT_TYPE = "internalURL"
+OPENSTACK_KEYSTONE_MULTIDOMAIN_SUPPORT = True
 OPENSTACK_CINDER_FEATURES = {"enable_backup": True}
 OPENSTACK_MANILA_FEATURES = {"enabled_share_protocols": ["CephFS"]}
 SESSION_ENGINE = "django.contrib.sessions.backends.db"

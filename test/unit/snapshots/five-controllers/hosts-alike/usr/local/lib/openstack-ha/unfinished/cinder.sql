@@ -16,3 +16,6 @@ UPDATE cinder.snapshots SET status = IF(status = 'deleting', 'error_deleting', '
   SELECT resource_id FROM cinder.workers JOIN cinder.services ON services.id = service_id
   WHERE services.updated_at >= @before AND topic = 'cinder-volume');
 COMMIT;
+SELECT CONCAT('attachment ', attached.id) FROM cinder.volume_attachment attached
+  JOIN nova.instances servers ON servers.uuid = attached.instance_uuid
+  WHERE attached.deleted = 0 AND servers.deleted != 0 AND servers.deleted_at < @before;
