@@ -9,6 +9,7 @@ import { checkOnHost, HostError, needHostFiles } from "../../components/access/s
 import type { ResourceState } from "../../plan/plan";
 import { stackCloud } from "../project/stack";
 import { plural } from "../../components/core/text";
+import { stretched } from "../../components/core/time";
 import { ask } from "../terminal";
 import { stackState } from "../project/state";
 
@@ -82,7 +83,7 @@ function progress({ host, steps, findings: found, error, seconds }: HostScan): v
 
 /** Gives services that were just restarted time to become healthy. */
 async function settledScan(stack: string, cloud: boolean): Promise<Scan> {
-  const end = Date.now() + SETTLE_SECONDS * 1000;
+  const end = Date.now() + stretched(SETTLE_SECONDS) * 1000;
   for (;;) {
     const scan = await scanCloud(stack, cloud, stackState(stack));
     if (exitCode(scan) === NONE || isSettled(findings(scan)) || Date.now() > end) return scan;

@@ -18,6 +18,7 @@ import {
 } from "../../cli/operations/drift/scan";
 import { plannedSteps, type PlannedStep } from "../../cli/operations/drift/steps";
 import { type CheckResult, HostError } from "../../components/access/ssh";
+import { useTimeFactor } from "../../components/core/time";
 import type { Plan, ResourceState } from "../../plan/plan";
 import { room } from "./support/runner";
 
@@ -63,6 +64,13 @@ test("steps are asked as they were applied last, with a bound of the scan's own"
     files: { "/a": { content: "a" } },
     step: { service: "haproxy", stage: "start", host: "ctl1", timeout: 90 },
   });
+});
+
+test("timeFactor stretches that bound", (t) => {
+  useTimeFactor({ timeFactor: 3 });
+  const [step] = plannedSteps([stepOf("haproxy", "start", "ctl1")]);
+  useTimeFactor({ timeFactor: 1 });
+  t.like(step?.document, { step: { timeout: 270 } });
 });
 
 test("what is no step is not asked for", (t) => {

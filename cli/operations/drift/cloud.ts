@@ -12,6 +12,7 @@ import { type Finding, type HostScan, timed } from "./scan";
 import { runPulumi } from "../../../components/core/pulumi";
 import { skipping } from "../../../components/guards/skip";
 import { CLOUD, withinCloud } from "../../../components/core/state";
+import { stretched } from "../../../components/core/time";
 
 /** What is in the cloud's API and other than it was applied, as the engine's own plan says after it has read it. */
 
@@ -74,12 +75,12 @@ export function targeting(
 
 /** @throws Error with what pulumi complained about. */
 export async function previewed(args: readonly string[]): Promise<Plan> {
-  const limit = ["timeout", String(PREVIEW_SECONDS)];
+  const seconds = stretched(PREVIEW_SECONDS);
   const outcome = await runPulumi(["preview", "--json", ...args], {
-    wrapper: limit,
+    wrapper: ["timeout", String(seconds)],
     env: skipping("policies"),
   });
-  if (outcome.status === 124) throw new Error(`pulumi preview took over ${PREVIEW_SECONDS} s`);
+  if (outcome.status === 124) throw new Error(`pulumi preview took over ${seconds} s`);
   if (outcome.status !== 0) throw new Error(`pulumi preview failed: ${failure(outcome)}`);
   return parsePlan(outcome.stdout);
 }

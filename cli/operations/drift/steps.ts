@@ -5,6 +5,7 @@ import {
   type StepDocument,
   withoutSudo,
 } from "../../../components/core/document";
+import { stretched } from "../../../components/core/time";
 import { nameOf, type ResourceState } from "../../../plan/plan";
 
 /** What hosts are asked: the steps of a stack as they were applied last, each as a document for the runner's check. */
@@ -35,7 +36,7 @@ export function plannedSteps(resources: readonly ResourceState[]): PlannedStep[]
         const { host } = document.step;
         const said = resource.outputs?.stdout;
         const [, ...answers] = typeof said === "string" ? said.split("\n") : [];
-        const timeout = CHECK_SECONDS;
+        const timeout = stretched(CHECK_SECONDS);
         return [
           { ...own, host, document: { ...document, step: { ...document.step, timeout } }, answers },
         ];
@@ -78,5 +79,5 @@ function storeDocument(host: string, store: string): unknown {
 }
 
 function baseStep(stage: string, host: string): object {
-  return { service: "base", stage, host, timeout: CHECK_SECONDS };
+  return { service: "base", stage, host, timeout: stretched(CHECK_SECONDS) };
 }
