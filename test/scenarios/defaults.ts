@@ -4,7 +4,7 @@ import * as http from "node:http";
 import type { AddressInfo } from "node:net";
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
-import { EXTENSIONS } from "../../components/openstack/neutron/extensions";
+import { extensionsOf } from "../../components/openstack/neutron/extensions";
 import { MACHINE, need, site, until, withServices } from "./support/lab";
 import {
   beside,
@@ -143,7 +143,7 @@ test.serial("Neutron has the listed extensions", async (t) => {
   const offered = await (
     await member()
   ).api.get<Json[]>("network", "/v2.0/extensions", "extensions");
-  t.deepEqual(offered.map(({ alias }) => alias).sort(), EXTENSIONS.toSorted());
+  t.deepEqual(offered.map(({ alias }) => alias).sort(), extensionsOf(site.lab.cloud));
 });
 
 test.serial("servers of a network find each other by name", async (t) => {

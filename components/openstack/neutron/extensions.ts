@@ -1,8 +1,7 @@
-/**
- * What Neutron has to offer. Tempest gets this list, so a missing extension fails its tests instead of skipping them.
- * docs/defaults.md says why the rest of what OVN's driver supports is left out.
- */
-export const EXTENSIONS: readonly string[] = `
+import type { Cloud } from "../../config";
+import { hasEnvironment } from "../../release/environment";
+
+const OF_ALL_RELEASES = `
   address-group address-scope agent allowed-address-pairs auto-allocated-topology availability_zone binding binding-extended
   default-subnetpools dhcp_agent_scheduler dns-domain-ports dns-integration dns-integration-domain-keywords empty-string-filtering
   enable-default-route-bfd enable-default-route-ecmp expose-port-forwarding-in-fip ext-gw-mode external-gateway-multihoming
@@ -18,6 +17,18 @@ export const EXTENSIONS: readonly string[] = `
   security-groups-remote-address-group security-groups-rules-belongs-to-default-sg security-groups-shared-filtering service-type
   sorting standard-attr-description standard-attr-revisions standard-attr-tag standard-attr-timestamp stateful-security-group
   subnet-dns-publish-fixed-ip subnet-external-network subnet-service-types subnet_allocation subnetpool-prefix-ops tag-creation
-  trunk trunk-details`
-  .trim()
-  .split(/\s+/);
+  trunk trunk-details`;
+
+const SINCE_2026_1 =
+  "extraroute-atomic network-ip-availability-details qinq router-enable-snat vlan-transparent";
+
+/**
+ * What Neutron has to offer. Tempest gets this list, so a missing extension fails its tests instead of skipping them.
+ * docs/defaults.md says why the rest of what OVN's driver supports is left out.
+ */
+export function extensionsOf(cloud: Pick<Cloud, "release">): string[] {
+  return `${OF_ALL_RELEASES} ${hasEnvironment(cloud) ? SINCE_2026_1 : ""}`
+    .trim()
+    .split(/\s+/)
+    .sort();
+}

@@ -1,6 +1,6 @@
 import type { Tempest } from "../../core/tempest";
 import { floatingNetwork } from "../../config/providers";
-import { EXTENSIONS } from "./extensions";
+import { extensionsOf } from "./extensions";
 
 export const tempest: Tempest = {
   common: {
@@ -9,7 +9,6 @@ export const tempest: Tempest = {
       build_timeout: 600,
     },
     "network-feature-enabled": {
-      api_extensions: EXTENSIONS.join(),
       ipv6_subnet_attributes: true,
       port_security: true,
     },
@@ -22,6 +21,7 @@ export const tempest: Tempest = {
     return {
       network: { floating_network_name: name ?? "", public_network_id: external ?? "" },
       "network-feature-enabled": {
+        api_extensions: extensionsOf(cloud).join(),
         floating_ips: name !== undefined,
       },
     };
