@@ -72,19 +72,15 @@ test.serial("a member of another domain has each page, without an error", async 
 });
 
 test.serial(
-  "the form offers the domain Default, whose administrator sees all domains",
+  "the form offers the domain Default, whose administrator sees the projects and users of others",
   async (t) => {
     const [page, { cloud, outputs }] = [await newPage(t), site.lab];
     await open(page, "auth/login/");
     t.is(await page.evaluate("document.querySelector('#id_domain').value"), "Default");
     const login = { domain: "Default", password: outputs.adminPassword, user: "admin" };
     await logIn(page, { ...login, url: dashboardUrl(cloud) });
-    const panels = {
-      identity: "Create Project",
-      "identity/domains": (await member()).name,
-      "identity/users": "Create User",
-    };
-    t.deepEqual(await broken(page, panels), []);
+    const { name } = await member();
+    t.deepEqual(await broken(page, { identity: name, "identity/users": name }), []);
   },
 );
 
@@ -102,10 +98,13 @@ test.serial("an image of 1030 MiB goes straight to Glance", async (t) => {
   fs.writeFileSync(file, "");
   fs.truncateSync(file, size);
   const uploads: string[] = [];
+  const refused: string[] = [];
   page.on(
     "request",
     (request) => request.url().endsWith("/file") && uploads.push(new URL(request.url()).origin),
   );
+  // The browser gives its reason only there.
+  page.on("console", (line) => line.text().includes("CORS") && refused.push(line.text()));
   await open(page, "project/images");
   await page.locator("button ::-p-text(Create Image)").click();
   await page.locator("#imageForm-name").fill("large");
@@ -115,7 +114,12 @@ test.serial("an image of 1030 MiB goes straight to Glance", async (t) => {
   const image = async (): Promise<Json> => ({
     ...(await api.offered("image", "/v2/images", "images", "large")),
   });
-  await until("an active image", async () => (await image()).status === "active", 240);
+  await until(
+    "an active image",
+    async () => refused.length > 0 || (await image()).status === "active",
+    240,
+  );
+  t.deepEqual(refused, []);
   t.like(await image(), { size });
   t.deepEqual([...new Set(uploads)], [api.endpoint("image")]);
 });

@@ -21,6 +21,11 @@ import { TURN_SECONDS } from "../../core/document";
 
 const PORT = 9292;
 
+/** Glance's own list, and the header that the dashboard adds to all requests. Without it, the browser refuses to upload an image. */
+const BROWSER_HEADERS =
+  `Accept-Encoding Content-MD5 X-Auth-Token X-Identity-Status X-Image-Meta-Checksum X-OpenStack-Request-ID X-Roles X-Service-Catalog
+  X-Storage-Token X-Tenant-Id X-User-Id X-CSRFToken`.split(/\s+/);
+
 const MOUNTED = "/etc/systemd/system/glance-api.service.d/folder.conf";
 
 const api = apiService({
@@ -105,7 +110,7 @@ const api = apiService({
     // For signed images, and those of encrypted volumes.
     ...keyManagerSections(cloud),
     cache: cacheSection(cloud, host),
-    cors: { allowed_origin: vipUrl(cloud, "public") },
+    cors: { allow_headers: BROWSER_HEADERS.join(), allowed_origin: vipUrl(cloud, "public") },
     database: databaseSection(cloud, "glance"),
     glance_store: { default_backend: store(cloud) },
     // Ceph clones only raw images.

@@ -33,6 +33,8 @@ const FIXED = [
   "ceph",
   // Uploads of imported images with 2025.1, and newer libraries with 2026.1.
   "cinder",
+  // Uploads from the dashboard.
+  "glance",
   // A login in any domain.
   "horizon",
   // Notices follow a certificate's lifetime.
@@ -49,7 +51,7 @@ const stepsOf = (...services: readonly string[]): string[] =>
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
   // The lock file of 2026.1 has security fixes.
   init: [
-    ...stepsOf("glance", "keystone", "neutron", "neutron-metadata", "nova", "placement"),
+    ...stepsOf("keystone", "neutron", "neutron-metadata", "nova", "placement"),
     "release-configure stdin",
     "release-copy create",
   ],
