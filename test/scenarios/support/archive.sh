@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # archive.sh ADDRESS SNAPSHOT PACKAGE=VERSION...: serves these packages with a higher version. nova-common fails where /run/broken exists.
 set -euo pipefail
+declare -A CLOSES=([corosync]=CVE-2099-0001 [nova-common]=CVE-2099-0002)
 folder=/srv/archive/$2
 [[ ! -e $folder/Packages ]] || exit 0
 rm -rf "$folder"
@@ -14,10 +15,10 @@ for file in *.deb; do
   dpkg-deb --raw-extract "$file" unpacked
   # Packages of one source need each other's exact version.
   sed -i "/^Version:/s/\$/+lab1/; s/(= $version)/(= $version+lab1)/g" unpacked/DEBIAN/control
-  if [[ $name == nova-common ]]; then
-    sed -i '1a test ! -e /run/broken || exit 1' unpacked/DEBIAN/postinst
+  [[ $name != nova-common ]] || sed -i '1a test ! -e /run/broken || exit 1' unpacked/DEBIAN/postinst
+  if [[ -v CLOSES[$name] ]]; then
     log=unpacked/usr/share/doc/$name/changelog.Debian.gz
-    { printf 'nova (%s+lab1) trixie; urgency=high\n\n  * Fix CVE-2099-0001.\n\n' "$version" && zcat "$log"; } | gzip >changelog
+    { printf '%s (%s+lab1) trixie; urgency=high\n\n  * Fix %s.\n\n' "$name" "$version" "${CLOSES[$name]}" && zcat "$log"; } | gzip >changelog
     mv changelog "$log"
   fi
   dpkg-deb -Znone --build unpacked "$name.deb" >/dev/null
