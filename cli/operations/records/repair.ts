@@ -65,8 +65,7 @@ export async function applyRepairs(cloud: Cloud, repairs: readonly Repair[]): Pr
     "cinder",
     ofCinder.filter(({ kind }) => kind === "hold"),
   );
-  if (ofCinder.length > 0)
-    await run(as(cloud, "cinder", "cinder-manage", "quota", "sync"));
+  if (ofCinder.length > 0) await run(as(cloud, "cinder", "cinder-manage", "quota", "sync"));
 }
 
 /** A storage system lets a host in by what its connector says, such as its name in iSCSI. */

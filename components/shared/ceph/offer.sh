@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034
 # ceph, before a restore: a monitor's database from the OSDs of a host that has kept its system. It prints the epoch of its newest map. The
 # OSDs stay stopped until there are monitors again.
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # archive.sh ADDRESS SNAPSHOT PACKAGE=VERSION...: serves these packages with a higher version. nova-common fails where /run/broken exists.
 set -euo pipefail
-declare -A CLOSES=([corosync]=CVE-2099-0001 [nova-common]=CVE-2099-0002)
+declare -A CLOSES=(["corosync"]=CVE-2099-0001 ["nova-common"]=CVE-2099-0002)
 folder=/srv/archive/$2
 [[ ! -e $folder/Packages ]] || exit 0
 rm -rf "$folder"
