@@ -153,6 +153,7 @@ test("packets are switched in the kernel, or in userspace by a bridge that has t
     const cloud = cloudOf(clouds.find((each) => each.name === name)!);
     const userspace = cloud.neutron.datapath === "userspace";
     t.is(userspace, name === development.name);
+    const zones = name === five.name ? ",availability-zones=nova:North" : "";
     const starts = stepsOf(plans.get(name)!).filter(
       ({ document: { step } }) => step.service === "ovn-chassis" && step.stage === "start",
     );
@@ -165,7 +166,7 @@ test("packets are switched in the kernel, or in userspace by a bridge that has t
       const gateway = roles.includes("network");
       t.true(ids.includes(`ovn-encap-ip=${addresses.tunnel}`));
       t.true(ids.includes(`ovn-bridge-datapath-type=${userspace ? "netdev" : "system"}`));
-      t.true(ids.includes(`ovn-cms-options=${gateway ? "enable-chassis-as-gw" : ""}`));
+      t.true(ids.includes(`ovn-cms-options=${gateway ? `enable-chassis-as-gw${zones}` : ""}`));
       t.true(ids.includes(`ovn-bridge-mappings=${gateway ? "external:br-ex" : ""}`));
       t.deepEqual(params.providers, gateway ? ["external:br-ex:prv0"] : []);
       t.is(params.bridge_address, userspace ? `${addresses.tunnel}/24` : "");
