@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Cloud } from "../../components/config";
+import { extensionsOf } from "../../components/openstack/neutron/extensions";
 
 import { tempestConf } from "../../cli/operations/tempest-conf";
 import { exclusions, listTests, selection, summary } from "../../cli/commands/verify";
@@ -99,6 +100,7 @@ floating_network_name = external
 public_network_id = net
 
 [network-feature-enabled]
+api_extensions = ${extensionsOf(cloudOf("Pulumi.five.yaml")).join()}
 floating_ips = true
 
 [volume-feature-enabled]
