@@ -79,6 +79,8 @@ test.serial(
     t.is(await page.evaluate("document.querySelector('#id_domain').value"), "Default");
     const login = { domain: "Default", password: outputs.adminPassword, user: "admin" };
     await logIn(page, { ...login, url: dashboardUrl(cloud) });
+    const buttons = { identity: "Create Project", "identity/users": "Create User" };
+    t.deepEqual(await broken(page, buttons), []);
     const { name } = await member();
     t.deepEqual(await broken(page, { identity: name, "identity/users": name }), []);
   },
