@@ -88,11 +88,13 @@ export async function run(
   );
   Object.assign(process.env, skipping("backup"));
   await up(stack, { yes: true, skipFirstServer: true });
+  await printDifferences(cloud);
+  // With its old record, a server that has moved would boot a second time.
   if (losesAllMonitors(cloud))
     console.log(
-      "\nCeph has new monitors. Servers that kept running reach their disks again after: openstack server reboot --hard ID",
+      "\nCeph has new monitors, so the disks of running servers hang. First run ./cloud restore --repair. Only then run, for each: openstack server reboot --hard ID",
     );
-  return printDifferences(cloud);
+  return 0;
 }
 
 async function restoreState(stack: string, repository: Repository, name?: string): Promise<number> {

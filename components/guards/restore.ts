@@ -42,7 +42,7 @@ export async function restoreObjections(
       .filter((_, i) => alive[i])
       .map(
         ({ name }) =>
-          `${name} still has the cloud's databases, which are newer than any backup. Fix: if they may be lost, ${cloud.backend === "inventory" ? "reinstall the host" : "switch all controllers off"} first`,
+          `${name} still has the cloud's databases, which are newer than any backup. A restore erases its whole system disk. Fix: copy what is only there (docs/backup.md). If the rest may be lost, ${cloud.backend === "inventory" ? "reinstall the host" : "switch all controllers off"} first`,
       ),
   ];
 }

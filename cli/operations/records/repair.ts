@@ -14,10 +14,11 @@ const AGREE = "The databases agree with the hosts and with Ceph.";
 
 export function differenceLines({ gone, repairs, skipped, twice, younger }: Differences): string[] {
   const parts = {
+    "Running on two hosts, with the same disks. Run virsh suspend ID at once, where it started last:":
+      twice,
     "Records that are out of date. To correct them: ./cloud restore --repair": repairs.map(
       ({ text }) => text,
     ),
-    "Running on two hosts, with the same disks. Suspend one at once, with virsh suspend ID:": twice,
     "Younger than the backup. Their data is there, but OpenStack doesn't know them:":
       younger.toSorted(),
     "Deleted since the backup. OpenStack still lists them, without data:": gone.toSorted(),
