@@ -5,6 +5,7 @@ import { isIPv4 } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../components/config";
+import { certificatesOf, isTrusted } from "../../components/config/tls";
 import { authority } from "../../components/secrets/derive";
 import { certificatesEnd } from "../../components/secrets/versions";
 import { offersTls } from "../../components/security/stages";
@@ -108,10 +109,11 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
         ["req", "-new", "-subj", `/CN=${tls.name}`, "-addext", `subjectAltName=DNS:${tls.name}`],
         key,
       );
-      const files = stackSource(stack).raw.tls as { authority?: string; certificate: string };
-      writeProjectFile(files.certificate, await orderCertificate(cloud, secrets, request));
+      const files = stackSource(stack).raw.tls as { certificate: string };
+      const chain = await orderCertificate(cloud, secrets, request);
+      writeProjectFile(files.certificate, chain);
       done.push(`Wrote ${files.certificate}.`);
-      if (files.authority === files.certificate)
+      if (tls.authority && !isTrusted(certificatesOf(chain), certificatesOf(tls.authority)))
         done.push(
           "Set tls.authority to your CA's certificate. For a public CA: ./cloud config unset tls.authority",
         );

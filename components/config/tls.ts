@@ -5,7 +5,7 @@ import type { Candidate, Report } from "./rules";
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
 
 /** The certificates of a text in PEM, in their order. Throws where one of them is none. */
-function certificatesOf(pem: string): X509Certificate[] {
+export function certificatesOf(pem: string): X509Certificate[] {
   return [...pem.matchAll(CERTIFICATE)].map(([text]) => new X509Certificate(text));
 }
 
@@ -62,12 +62,20 @@ function checkAuthority(
   }
   const authorities = read("tls.authority", tls.authority, texts, report);
   if (!last || !authorities.length) return;
-  if (chain.some((each) => authorities.some((authority) => isIssuedBy(each, authority)))) return;
+  if (isTrusted(chain, authorities)) return;
   report(
     "tls.authority",
     `${tls.authority} did not sign ${tls.certificate}. ${issuerOf(last)} did`,
     "set the certificate of that CA, or remove the option if all clients trust it",
   );
+}
+
+/** Whether one of these CAs has signed a part of the chain. */
+export function isTrusted(
+  chain: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+): boolean {
+  return chain.some((each) => authorities.some((authority) => isIssuedBy(each, authority)));
 }
 
 function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): boolean {

@@ -93,7 +93,7 @@ test("certificate renew gets one from an ACME server, whose question HAProxy ans
     "ip address add 10.77.3.10/32 dev lo; mkdir /run/haproxy; haproxy -D -q -f /etc/haproxy/haproxy.cfg",
   );
   const first = renew();
-  t.regex(first.stdout, /^Wrote /, first.stderr);
+  t.regex(first.stdout, /^Wrote .*\nSet tls.authority to/, first.stderr);
   const { issuer, serialNumber } = present();
   t.regex(issuer, /Pebble/);
   t.true(
