@@ -1,10 +1,12 @@
 import * as fs from "node:fs";
+import * as path from "node:path";
 import test from "ava";
 import type { Json } from "../../components/access/openstack";
+import { cloudFolder } from "../../components/core/paths";
 import { readState } from "../../components/core/state";
 import { collect } from "../../components/core/process";
-import { readNote } from "../sites/support/site";
-import { keptServer, moveTo, tenant } from "../support/kept";
+import { hostOf, readNote } from "../sites/support/site";
+import { keptServer, tenant } from "../support/kept";
 import { power, printed } from "../support/lab";
 import { temporaryFolder } from "../unit/support/runner";
 import { CONTROLLERS, site } from "./support/lab";
@@ -23,10 +25,7 @@ import {
 
 // All controllers lose their system disks, and are restored from a backup. Adds cmp1, cmp2, monitoring and backups.
 
-test.before(async () => {
-  await needProduction();
-  await moveTo(site, await keptServer(site, await tenant(site)), "cmp1");
-});
+test.before(needProduction);
 
 /** Daemons add and remove these rows all the time. */
 const PASSING = ["ovn_hash_ring", "provisioningblocks", "workers"];
@@ -42,11 +41,11 @@ async function rows(): Promise<string[]> {
 test.serial("it refuses a wrong password, a damaged backup and running controllers", async (t) => {
   t.is(await site.cloud("backup"), 0);
   const refuses = async (reason: RegExp, ...flags: string[]) => {
-    const before = fs.readFileSync(site.config, "utf8");
+    const text = fs.readFileSync(site.config, "utf8");
     const { status, stderr } = await collect("./cloud", ["restore", "--yes", ...flags]);
     t.is(status, 2);
     t.regex(stderr, reason);
-    t.is(fs.readFileSync(site.config, "utf8"), before);
+    t.is(fs.readFileSync(site.config, "utf8"), text);
   };
   await refuses(/ctl1 still has the cloud's databases/);
   await site.setSecret("backup", "AnotherPasswordOf32Letters123456");
@@ -78,11 +77,17 @@ test.serial("a lost state comes back", async (t) => {
   );
 });
 
-let history: History;
-let sums: string[];
+interface Before {
+  readonly history: History;
+  readonly sums: string[];
+}
+
+/** The restore takes long. With this file, each later test can run again without it. */
+const BEFORE = path.join(cloudFolder(site.stack), "before-restore.json");
+const before = (): Before => JSON.parse(fs.readFileSync(BEFORE, "utf8")) as Before;
 
 const inCeph = (volume: string): string => `volumes/volume-${volume}`;
-const volumeImages = (): string[] => Object.values(history.volumes).map(inCeph);
+const volumeImages = ({ volumes }: History): string[] => Object.values(volumes).map(inCeph);
 
 test.serial("all controllers lose their system disks, and no older row", async (t) => {
   await site.on(
@@ -90,14 +95,15 @@ test.serial("all controllers lose their system disks, and no older row", async (
     "ceph auth get-or-create client.mine mon 'allow r' && ceph config set osd osd_max_scrubs 2",
   );
   let older: string[] = [];
-  history = await makeHistory(async () => {
+  const history = await makeHistory(async () => {
     older = await rows();
     t.is(await site.cloud("backup"), 0);
   });
-  const images = [...volumeImages(), `vms/${history.servers.young}_disk`];
+  const images = [...volumeImages(history), `vms/${history.servers.young}_disk`];
   await fill(images);
-  sums = await checksums(images);
+  const sums = await checksums(images);
   t.is(new Set(sums).size, images.length);
+  fs.writeFileSync(BEFORE, JSON.stringify({ history, sums } satisfies Before));
   await Promise.all(CONTROLLERS.map((host) => power(site.lab, "off", host)));
 
   const begun = Date.now();
@@ -116,6 +122,7 @@ test.serial("all controllers lose their system disks, and no older row", async (
       `Younger than the backup.*\n  server ${servers.young} .*\nDeleted.*\n  server ${servers.deleted}\nFix`,
     ),
   );
+  t.regex(site.console, /First run .*restore --repair\. Only then run, for each: .* reboot --hard/);
   t.is(
     await site.on(
       "ctl1",
@@ -128,18 +135,19 @@ test.serial("all controllers lose their system disks, and no older row", async (
 test.serial(
   "before any repair, Cinder refuses a size that would cut the grown volume",
   async (t) => {
-    await t.throwsAsync(extend(history.volumes.grown, 2), { message: /HTTP 400/ });
+    await t.throwsAsync(extend(before().history.volumes.grown, 2), { message: /HTTP 400/ });
   },
 );
 
 test.serial("the repair gives each volume its status, and younger things a record", async (t) => {
   t.log(await repair());
-  const [api, { image, snapshot, volumes }] = [await site.admin(), history];
+  const [api, { image, snapshot, volumes }] = [await site.admin(), before().history];
   const status = async (kind: string, id: string): Promise<unknown> =>
     (await api.get<Json>("volumev3", `/${kind}s/${id}`, kind)).status;
   t.is(await status("volume", volumes.attached), "in-use");
   t.is(await status("volume", volumes.young), "maintenance");
   t.is(await status("snapshot", snapshot), "available");
+  t.is(await hostOf(api, await keptServer(site, await tenant(site))), "cmp2");
   const headers = { "X-Auth-Token": api.header };
   const file = await fetch(`${api.endpoint("image")}/v2/images/${image}/file`, { headers });
   t.is(await file.text(), IMAGE_DATA);
@@ -148,7 +156,8 @@ test.serial("the repair gives each volume its status, and younger things a recor
 test.serial(
   "after every line of the advice in docs/backup.md, all checksums are equal",
   async (t) => {
-    const [api, guests, { servers, volumes }] = [await site.admin(), await tenant(site), history];
+    const [api, guests, { history, sums }] = [await site.admin(), await tenant(site), before()];
+    const { servers, volumes } = history;
     const { deleted, shelved, young } = servers;
     await site.on("cmp2", `virsh destroy ${young}`);
     await site.on("ctl1", `rbd --id cinder cp vms/${young}_disk ${inCeph(young)}`);
@@ -156,7 +165,7 @@ test.serial(
     await site.on("cmp2", `virsh undefine ${young} --nvram`);
     await api.removeAll("compute", "/servers", "servers", ({ id }) => id === deleted);
     for (const id of [volumes.detached, volumes.young]) await guests.volumeIs(id, "available");
-    t.deepEqual(await checksums([...volumeImages(), inCeph(young)]), sums);
+    t.deepEqual(await checksums([...volumeImages(history), inCeph(young)]), sums);
 
     // Only now, because a server writes to its disk when it boots.
     await api.ask("POST", "volumev3", `/volumes/${young}/action`, {
@@ -174,7 +183,7 @@ test.serial(
 );
 
 test.serial("the older server reads and writes its volume, and gets another", async (t) => {
-  const guests = await tenant(site);
+  const [guests, { history }] = [await tenant(site), before()];
   const old = await keptServer(site, guests);
   await guests.reached(old);
   await act(old.id, { reboot: { type: "HARD" } });

@@ -1,6 +1,6 @@
 import type { Guests } from "../../../components/access/guests";
 import type { Json, Thing } from "../../../components/access/openstack";
-import { keptServer, tenant } from "../../support/kept";
+import { keptServer, moveTo, tenant } from "../../support/kept";
 import { printed } from "../../support/lab";
 import { site, until } from "./lab";
 
@@ -63,6 +63,8 @@ export async function makeHistory(backUp: () => Promise<void>): Promise<History>
       async () => (await api.get<Json>("compute", `/servers/${id}`, "server")).status === status,
       300,
     );
+  const kept = await keptServer(site, guests);
+  await moveTo(site, kept, "cmp1");
   await guests.prepare();
   const { imageRef } = await guests.request("any");
   const { id: root } = await api.post<Thing>("volumev3", "/volumes", "volume", {
@@ -84,7 +86,8 @@ export async function makeHistory(backUp: () => Promise<void>): Promise<History>
   await extend(grown, 3);
   await guests.volumeIs(grown, "available");
   await act(shelved, { shelve: null });
-  await guests.attach(await keptServer(site, guests), attached);
+  await moveTo(site, kept, "cmp2");
+  await guests.attach(kept, attached);
   const young = await guests.volume("young");
   const { id: snapshot } = await api.post<Thing>("volumev3", "/snapshots", "snapshot", {
     snapshot: { volume_id: grown },
