@@ -114,7 +114,7 @@ interface ApiServiceArgs {
   readonly commands?: readonly string[];
   /** Parameters of scripts of its own: NAME/bootstrap.sh instead of `schema`, NAME/verify.sh and NAME/start.sh. */
   readonly bootstrap?: (cloud: Cloud) => StepContent["params"];
-  readonly check?: (cloud: Cloud) => StepContent["params"];
+  readonly check?: (...on: Parameters<Check>) => StepContent["params"];
   readonly start?: (cloud: Cloud, host: Host) => Pick<StepContent, "params" | "secrets">;
 }
 
@@ -210,7 +210,7 @@ export function apiService(args: ApiServiceArgs): Service {
     params: {
       units: units.filter((unit) => !args.idle?.(cloud).includes(unit.replace(".service", ""))),
       urls: apis.map(({ port, check: path = HEALTHCHECK }) => localUrl(cloud, host, port, path)),
-      ...args.check?.(cloud),
+      ...args.check?.(cloud, host),
     },
     verify: args.check ? `${name}/verify.sh` : "lib/verify-api.sh",
   });

@@ -1,7 +1,7 @@
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { printed } from "../support/lab";
-import { need, onControllers, withPrivateCa, withServices } from "./support/lab";
+import { need, onControllers, site, withPrivateCa, withServices } from "./support/lab";
 import { ADDED, inServer, member, servers, stranger } from "./support/tenant";
 import { backup, bucket, dnsName, loadBalancer, resolve, share } from "./support/services";
 
@@ -27,6 +27,20 @@ test.serial("a floating IP has a name at the public VIP, also from a new BIND", 
   await t.throwsAsync(resolve("example.com"), { code: "EREFUSED" });
   await onControllers("systemctl stop named && rm /var/cache/bind/* && systemctl start named");
   t.true(await resolves());
+});
+
+test.serial("status notices that designate-mdns doesn't answer", async (t) => {
+  const signal = (name: string): Promise<string> =>
+    site.on("ctl2", `systemctl kill --signal=${name} designate-mdns`);
+  // The watchdog would replace it.
+  await site.on("ctl2", "systemctl stop openstack-ha-watchdog");
+  t.teardown(async () => {
+    await signal("CONT");
+    await site.on("ctl2", "systemctl start openstack-ha-watchdog");
+  });
+  await signal("STOP");
+  t.is(await site.cloud("status"), 1);
+  t.regex(site.console, /designate-mdns doesn't answer/);
 });
 
 test.serial("a share's key opens that share, and no other path", async (t) => {

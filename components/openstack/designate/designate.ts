@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { inClear, type Service, tcp, udp } from "../../core/service";
-import { hasEnvironment } from "../../release/environment";
+import { hasEnvironment, programPath } from "../../release/environment";
 import { apiService } from "../api";
 import {
   authtokenSection,
@@ -70,6 +70,12 @@ const api = apiService({
   }),
   paths: [LOCKS],
   schema: ["designate-manage database sync"],
+  check: (cloud, host) => ({
+    address: host.addresses.management,
+    catalog: CATALOG,
+    port: MDNS_PORT,
+    python: programPath(cloud, "python3"),
+  }),
   options: { namespaces: ["designate.conf"] },
   conf: (cloud, host) => ({
     DEFAULT: {
@@ -85,6 +91,8 @@ const api = apiService({
     oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     ...(hasEnvironment(cloud) && {
+      // Each daemon forks while a thread sends its first heartbeat. If that thread has a lock of OpenSSL, the worker waits for it for ever.
+      heartbeat_emitter: { emitter_type: "noop", heartbeat_interval: 86400 },
       "service:central": workers(cloud),
       "service:producer": workers(cloud),
     }),
