@@ -66,9 +66,11 @@ export async function need(changes: Options): Promise<void> {
 
 const options = (): Options => optionsOf(fs.readFileSync(site.config, "utf8"));
 
+export const optionalServicesOn = (): string[] => (options().services ?? []) as string[];
+
 /** The lab's optional services, and these. */
 export const withServices = (...names: readonly string[]): { services: string[] } => ({
-  services: [...new Set([...((options().services ?? []) as string[]), ...names])].sort(),
+  services: [...new Set([...optionalServicesOn(), ...names])].sort(),
 });
 
 export const hosts = (): (Options & { name: string })[] =>

@@ -2,7 +2,8 @@ import { once } from "node:events";
 import * as http from "node:http";
 import { json } from "node:stream/consumers";
 import { printed } from "../../support/lab";
-import { address, MACHINE, need, site, withComputeHosts } from "./lab";
+import { address, MACHINE, need, optionalServicesOn, site, withComputeHosts } from "./lab";
+import { ADDED } from "./tenant";
 
 /** What a cloud has in production, and the site's servers around it. */
 
@@ -11,8 +12,11 @@ export const OUTSIDE = { name: "cmp2", address: address("management", 22) };
 
 /** Two more compute hosts, monitoring, time servers and backups. */
 export async function needProduction(): Promise<void> {
+  // Five hosts don't fit into 24 GiB with all optional services.
+  const services = optionalServicesOn().filter((name) => !ADDED.includes(name));
   await need({
     ...withComputeHosts(2),
+    ...(services.length < optionalServicesOn().length && { services }),
     "monitoring.enabled": true,
     // Nothing answers there, so the controllers agree on a time.
     time: { enabled: true, servers: [OUTSIDE.address] },
