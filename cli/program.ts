@@ -261,10 +261,7 @@ command("backup", "back up the control plane and the stack's state now")
 command("restore [backup]", "reinstall all controllers from a backup, by default the newest")
   .option("--state", "restore only the stack's state, into an empty one")
   .addOption(
-    new Option(
-      "--compare",
-      "only list the servers and volumes that differ from the databases",
-    ).conflicts("state"),
+    new Option("--compare", "only list what differs from the databases").conflicts("state"),
   )
   .addOption(
     new Option(

@@ -9,7 +9,8 @@ import { WITH_CLUSTER } from "../pacemaker/operations";
 import { PUBLIC_CERTIFICATE } from "./tls";
 
 const METRICS_PORT = 8405;
-const RENEW = "Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.";
+const RENEW =
+  "If a renewal has failed, see `/var/log/openstack-ha/acme-renew.log` on the controller that the alert names. Otherwise run `./cloud certificate renew`, or replace the certificate's file. Then run `./cloud up`.";
 
 export const operations: Operations = {
   metricsPort: METRICS_PORT,
@@ -79,7 +80,7 @@ export const operations: Operations = {
       minutes: 0,
       severity: "critical",
       cause:
-        "A certificate ends within 14 days and in the last sixth of its life. With those of the hosts, the cloud stops, and so do its alerts.",
+        "A certificate ends within 14 days and in the last sixth of its life. If the hosts' certificates expire, the cloud stops, and so do its alerts.",
       remedy: RENEW,
     },
   ],
