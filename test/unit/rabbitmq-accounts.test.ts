@@ -8,7 +8,7 @@ const users = [
 ];
 
 /** Prints what the step would change in a broker with these users. */
-function step(planned: string) {
+function step(planned: string, definitions: object = { permissions: [], users }) {
   const script = `set -euo pipefail
     STEP_DIR=$(mktemp -d); trap 'rm -r "$STEP_DIR"' EXIT
     . components/shared/rabbitmq/accounts.sh; cat >"$definitions"
@@ -16,12 +16,22 @@ function step(planned: string) {
     accounts_ready`;
   return spawnSync("bash", ["-c", script], {
     encoding: "utf8",
-    input: JSON.stringify({ permissions: [], users }),
+    input: JSON.stringify(definitions),
   });
 }
 
 test("former accounts go, and an operator's stays, though it has a service's name", (t) => {
   t.is(step("openstack").stdout, "account openstack\nno account guest\nno account heat\n");
+});
+
+test("a removed service keeps its connections and loses its password, but a former seed loses both", (t) => {
+  const accounts = { heat: ["heat", "hash"], manila: ["manila", ""], nova: ["/", "hash"] };
+  const all = Object.entries(accounts);
+  const { stdout } = step("nova-2", {
+    permissions: all.map(([user, [vhost]]) => ({ user, vhost })),
+    users: all.map(([name, [, hash]]) => ({ name, password_hash: hash, tags: ["openstack-ha"] })),
+  });
+  t.is(stdout, "account nova-2\ndisabled account heat\nno account nova\n");
 });
 
 test("an operator's account is not taken over", (t) => {

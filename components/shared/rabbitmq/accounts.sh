@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# rabbitmq, start: each planned account has its password and its vhost, and former accounts are gone.
+# rabbitmq, start: each planned account has its password and its vhost, and no former account can log in.
 
 definitions=$STEP_DIR/definitions.json
 
@@ -57,10 +57,24 @@ set_accounts() {
   return "$status"
 }
 
+has_password() { jq -e --arg user "$1" 'any(.users[]; .name == $user and .password_hash != "")' "$definitions" >/dev/null; }
+
+# retire USER PLANNED_VHOST...: the daemons of a removed service run until the end of the update. A deletion would cut their connections,
+# and they would log in again without a pause.
+retire() {
+  local vhost
+  vhost=$(jq -r --arg user "$1" 'first(.permissions[] | select(.user == $user).vhost) // "/"' "$definitions")
+  if [[ " / ${*:2} " == *" $vhost "* ]]; then
+    change "no account $1" wait_for 60 "RabbitMQ to delete $1" rabbitmqctl --quiet delete_user "$1"
+  elif has_password "$1"; then
+    change "disabled account $1" wait_for 60 "RabbitMQ to disable $1" rabbitmqctl --quiet clear_password "$1"
+  fi
+}
+
 accounts_ready() {
-  local user vhost name wrong=() planned=()
+  local user vhost name wrong=() planned=() vhosts=()
   while read -r user vhost name; do
-    planned+=("$user")
+    planned+=("$user") vhosts+=("$vhost")
     ! grep -qxF "$user" <<<"$(accounts_of operator)" ||
       fail "expected no RabbitMQ account $user, got one that this cloud didn't create. Fix: give its client another, then rabbitmqctl delete_user $user"
     account_works "$user" "$vhost" "$name" || wrong+=("$user $vhost $name")
@@ -68,6 +82,6 @@ accounts_ready() {
   # An import fails if another host creates the same vhost at that moment.
   ((${#wrong[@]} == 0)) || change "account ${wrong[*]%% *}" wait_for 120 "RabbitMQ to import its accounts" set_accounts "${wrong[@]}"
   for user in $(accounts_of cloud); do
-    [[ " ${planned[*]} " == *" $user "* ]] || change "no account $user" wait_for 60 "RabbitMQ to delete $user" rabbitmqctl --quiet delete_user "$user"
+    [[ " ${planned[*]} " == *" $user "* ]] || retire "$user" "${vhosts[@]}"
   done
 }

@@ -61,7 +61,9 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
 export function fixedSteps(recording: string): string[] {
-  return [...stepsOf(...FIXED), ...(FIXED_IN[recording] ?? [])]
+  // It disables the account of a removed service, and restarts nothing.
+  const accounts = "rabbitmq-start stdin";
+  return [...stepsOf(...FIXED), accounts, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
