@@ -7,7 +7,8 @@ units_disabled "${units[@]}"
 checking || systemctl daemon-reload
 for unit in "${units[@]}"; do
   state=$(systemctl is-active "$unit") || true
-  [[ $state == inactive || $state == failed ]] || change "stopped $unit" systemctl stop "$unit"
+  # While its host boots, a unit can wait for its start.
+  [[ $state == @(inactive|failed) && -z $(systemctl show --property Job --value "$unit") ]] || change "stopped $unit" systemctl stop "$unit"
   # A daemon may end with an error when it is stopped, and a failed unit makes its host unhealthy.
   ! systemctl is-failed --quiet "$unit" || change "reset $unit" systemctl reset-failed "$unit"
 done

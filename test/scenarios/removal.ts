@@ -7,6 +7,8 @@ import { bucket, share } from "./support/services";
 
 // Five optional services are added under load, are removed, and come back with their data. Adds all optional services.
 
+const SLOW_STOP = "/run/systemd/system/manila-share.service.d/slow-stop.conf";
+
 test.before(() => need(withServices("barbican", "heat")));
 
 /** No request to the other services fails, and their daemons don't restart. */
@@ -25,7 +27,17 @@ test.serial(
   async (t) => {
     if (ADDED.some((name) => !optionalServicesOn().includes(name))) await add(t);
     const [hasObject, hasFile] = [await bucket("kept"), await share("kept")];
+    const troubles = (): Promise<string[]> =>
+      onControllers("ps -o lstart= -p 1; cat /var/log/rabbitmq/*.log | grep -c 'login refused' || :");
+    const before = await troubles();
+    // A slow stop is no reason to fence its host.
+    await onControllers(
+      `install -D -m 644 /dev/stdin ${SLOW_STOP} && systemctl daemon-reload`,
+      "[Service]\nExecStop=/usr/bin/sleep 25\nTimeoutStopSec=60\n",
+    );
     t.is(await site.up({ services: ["barbican", "heat"] }), 0);
+    t.deepEqual(await troubles(), before);
+    await onControllers(`rm ${SLOW_STOP} && systemctl daemon-reload`);
     t.notRegex(
       (await onControllers("ps -eo user:20,comm")).join(),
       /cinder-backup|designate|manila|named|octavia|radosgw/,

@@ -78,7 +78,25 @@ push_members() {
     fail "expected Pacemaker to look at Galera again within $((60 * TIME_FACTOR)) s, got no end of its work. Fix: see \`pcs status\`, then run \`./cloud up\` again"
 }
 
+# services_in FILE: the resources that run only once, by name.
+services_in() {
+  { CIB_file=$1 cibadmin --query --xpath "//resources/primitive[@class='systemd']" 2>/dev/null || true; } |
+    sed -n 's/.*<primitive.* id="\([^"]*\)".*/\1/p' | sort
+}
+
+has_stopped() { [[ $(crm_resource --resource "$1" --locate 2>&1) == *"is NOT running"* ]]; }
+
+# A resource that has left the configuration gets 20 s to stop, whatever its own limit was. If it needs longer, its host is fenced.
+stop_removed() {
+  local name
+  for name in $(comm -23 <(services_in "$STEP_DIR/present.xml") <(services_in "$STEP_DIR/candidate.xml")); do
+    crm_resource --resource "$name" --meta --set-parameter target-role --parameter-value Stopped >/dev/null
+    wait_for 180 "Pacemaker to stop $name" has_stopped "$name"
+  done
+}
+
 push_candidate() {
+  stop_removed
   if galera_grows; then push_members; else push "$STEP_DIR/present.xml" "$STEP_DIR/candidate.xml"; fi
 }
 

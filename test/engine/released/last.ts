@@ -61,9 +61,9 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
 export function fixedSteps(recording: string): string[] {
-  // It disables the account of a removed service, and restarts nothing.
-  const accounts = "rabbitmq-start stdin";
-  return [...stepsOf(...FIXED), accounts, ...(FIXED_IN[recording] ?? [])]
+  // They treat a removed service with more care, and restart nothing.
+  const removal = ["pacemaker-bootstrap stdin", "rabbitmq-start stdin"];
+  return [...stepsOf(...FIXED), ...removal, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
