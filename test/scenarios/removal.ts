@@ -28,7 +28,9 @@ test.serial(
     if (ADDED.some((name) => !optionalServicesOn().includes(name))) await add(t);
     const [hasObject, hasFile] = [await bucket("kept"), await share("kept")];
     const troubles = (): Promise<string[]> =>
-      onControllers("ps -o lstart= -p 1; cat /var/log/rabbitmq/*.log | grep -c 'login refused' || :");
+      onControllers(
+        "ps -o lstart= -p 1; cat /var/log/rabbitmq/*.log | grep -c 'login refused' || :",
+      );
     const before = await troubles();
     // A slow stop is no reason to fence its host.
     await onControllers(

@@ -170,7 +170,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.host }} reports:{{ range printf `topk(5, openstack_ha_attention{cloud="north-5",topic="certificate",host="%s"})` $labels.host | query }} {{ .Labels.text }}.{{ end }}'
-          description: A certificate ends within 30 days and in the last third of its life, or the controllers fail to renew the public one. Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.
+          description: A certificate ends within 30 days and in the last third of its life, or the controllers fail to renew the public one. If a renewal has failed, see `/var/log/openstack-ha/acme-renew.log` on the controller that the alert names. Otherwise run `./cloud certificate renew`, or replace the certificate's file. Then run `./cloud up`.
           runbook_url: https://cloud.north.example:9090/user/#CertificateExpires
       - alert: CertificateAboutToExpire
         expr: count by (cloud, host) (openstack_ha_attention{cloud="north-5",topic="expiry"})
@@ -180,7 +180,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.host }} reports:{{ range printf `topk(5, openstack_ha_attention{cloud="north-5",topic="expiry",host="%s"})` $labels.host | query }} {{ .Labels.text }}.{{ end }}'
-          description: A certificate ends within 14 days and in the last sixth of its life. With those of the hosts, the cloud stops, and so do its alerts. Run `./cloud certificate renew`, or replace its file. Then run `./cloud up`.
+          description: A certificate ends within 14 days and in the last sixth of its life. If the hosts' certificates expire, the cloud stops, and so do its alerts. If a renewal has failed, see `/var/log/openstack-ha/acme-renew.log` on the controller that the alert names. Otherwise run `./cloud certificate renew`, or replace the certificate's file. Then run `./cloud up`.
           runbook_url: https://cloud.north.example:9090/user/#CertificateAboutToExpire
       - alert: RabbitAlarm
         expr: rabbitmq_alarms_memory_used_watermark{cloud="north-5"} == 1 or rabbitmq_alarms_free_disk_space_watermark{cloud="north-5"} == 1
