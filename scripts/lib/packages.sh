@@ -47,12 +47,15 @@ upgrade_packages() {
 
 # lacking_lists: the sources that apt would read now, and has no lists of. Without their passwords.
 lacking_lists() {
-  local folder uri file
+  local folder uri file lists
   # shellcheck disable=SC2016 # apt's own variable
   folder=$(apt-get -qq indextargets --no-release-info --format '$(FILENAME)' | sed -n '1s|/[^/]*$||p')
   # With -qq, it would print nothing.
   apt-get -o quiet=1 --print-uris update | while read -r uri file _; do
-    [[ $file != *_InRelease || -e $folder/$file || -e $folder/${file%InRelease}Release ]] || echo "${uri//\'/}"
+    [[ $file == *_InRelease ]] || continue
+    # A trusted source may have only Packages, and no Release.
+    lists=("$folder/${file%InRelease}"*)
+    [[ -e ${lists[0]-} ]] || echo "${uri//\'/}"
   done | sed 's|//[^/]*@|//|'
 }
 
