@@ -61,7 +61,7 @@ test.serial("the report names packages, CVEs and restarts", async (t) => {
     /are updated \| `ctl1`, `ctl2`, `ctl3`, one at a time \| closes CVE-2099-0001\. CVE-2099-0002 may stay open in OpenStack's environment \|/,
   );
   t.regex(report, /pacemaker, haproxy, mariadb, rabbitmq.* restart \|/);
-  t.regex(report, /^\+corosync \S+ -> \S+\+lab1$/m);
+  t.regex(report, /^\+corosync \S+ -> \S+\+lab1 CVE-2099-0001$/m);
 });
 
 test.serial(
