@@ -1,3 +1,4 @@
+const path = require("node:path");
 const js = require("@eslint/js");
 const tseslint = require("typescript-eslint");
 
@@ -11,6 +12,37 @@ const nodeGlobals = Object.fromEntries(
     .map((name) => [name, "readonly"]),
 );
 nodeGlobals.module = "writable";
+
+/** In components/, from the bottom. Each imports only from those before it, types included. docs/architecture.md says what they are for. */
+const FLOORS = (
+  "util config secrets core security release access hosts ha shared openstack operations engine guards " +
+  "services cloud extend index"
+).split(" ");
+const COMPONENTS = path.join(__dirname, "components");
+
+const floorOf = (file) => path.relative(COMPONENTS, file).split(path.sep)[0].replace(/\.ts$/, "");
+
+// A pattern of no-restricted-imports can't tell `../release` beside operations/backup from the floor of that name.
+const floors = {
+  create(context) {
+    const own = floorOf(context.filename);
+    const check = ({ source }) => {
+      if (typeof source?.value !== "string" || !source.value.startsWith(".")) return;
+      const other = floorOf(path.resolve(path.dirname(context.filename), source.value));
+      if (FLOORS.indexOf(other) <= FLOORS.indexOf(own)) return;
+      const message = `${own} imports ${other}, which is above it. Fix: pass it in, or move it down`;
+      context.report({ node: source, message });
+    };
+    return {
+      "ImportDeclaration, ImportExpression, TSImportType, ExportAllDeclaration, ExportNamedDeclaration":
+        check,
+      Program(node) {
+        if (!FLOORS.includes(own))
+          context.report({ node, message: `${own} has no floor. Fix: add it to eslint.config.js` });
+      },
+    };
+  },
+};
 
 module.exports = tseslint.config(
   { ignores: ["node_modules/", "sdks/", "**/snapshots/"] },
@@ -55,6 +87,11 @@ module.exports = tseslint.config(
         },
       ],
     },
+  },
+  {
+    files: ["components/**/*.ts"],
+    plugins: { own: { rules: { floors } } },
+    rules: { "own/floors": "error" },
   },
   // Imports go one way, and the package has no tools, tests or benchmarks.
   ...Object.entries({ cli: [], plan: ["cli"], components: ["cli", "plan"] }).map(

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { program } from "../tools/program";
 import { openHealthyLab, option } from "../test/support/lab";
 import { ChangeTable, expectNoChange, pulumi } from "./watch";
-import { ROOT } from "../components/core/paths";
+import { ROOT } from "../components/util/paths";
 
 /**
  * Change one option and change it back, while clients request tokens and lists from the APIs.

@@ -8,7 +8,7 @@ import { table as markdownTable, withSections } from "../tools/architecture";
 import type { Guest, Guests } from "../components/access/guests";
 import { onHost } from "../components/access/ssh";
 import { eventually, type Json, OpenStack } from "../components/access/openstack";
-import { collect } from "../components/core/process";
+import { collect } from "../components/util/process";
 import { stretched } from "../components/core/time";
 import { program } from "../tools/program";
 import {
@@ -30,7 +30,7 @@ import {
 } from "../test/support/lab";
 import { Creations } from "./creations";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
-import { PACKAGE, scriptPath } from "../components/core/paths";
+import { PACKAGE, scriptPath } from "../components/util/paths";
 
 /**
  * One fault after the other, each on the host that it names, while clients use every API,

@@ -16,7 +16,7 @@ import {
   sleep,
 } from "../test/support/lab";
 import { ChangeTable, expectNoChange, Pinger, withServers } from "./watch";
-import { ROOT } from "../components/core/paths";
+import { ROOT } from "../components/util/paths";
 
 /**
  * Add a compute host, drain it while a server runs on it, and remove it; then replace a controller that lost its power. Clients

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { program } from "../tools/program";
 import { labStack, option, run } from "../test/support/lab";
-import { ROOT } from "../components/core/paths";
+import { ROOT } from "../components/util/paths";
 
 /**
  * Kill `./cloud up` at random moments while it builds a lab. Each run goes on where the last was killed, and one that isn't killed has to

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { OpenStack, tokenRequest } from "../components/access/openstack";
 import { onHost } from "../components/access/ssh";
-import { grouped } from "../components/core/text";
+import { grouped } from "../components/util/text";
 import { type Lab, labStack, openLab, option, seconds, sleep, Table } from "../test/support/lab";
 import { program } from "../tools/program";
 

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { PACKAGE } from "../components/core/paths";
+import { PACKAGE } from "../components/util/paths";
 import { World } from "../test/ssh/support/world";
 import { option, Table } from "../test/support/lab";
 import { LargeSite } from "../test/support/large";

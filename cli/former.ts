@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { ROOT } from "../components/core/paths";
+import { ROOT } from "../components/util/paths";
 import { program } from "./program";
 
 /** What operators typed in earlier versions, and what it means today. docs/upgrade.md has this table. */

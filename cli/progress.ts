@@ -8,10 +8,10 @@ import { hostIn, nameOf, type PlanStep, type ResourceState } from "../plan/plan"
 import { isBundle } from "../components/core/bundle";
 import { isLibrary } from "../components/core/shared";
 import { CLOUD } from "../components/core/state";
-import { remember } from "../components/config/once";
-import { plural } from "../components/core/text";
+import { remember } from "../components/util/once";
+import { plural } from "../components/util/text";
 import { forThisStack } from "./program";
-import { cloudFolder } from "../components/core/paths";
+import { cloudFolder } from "../components/util/paths";
 import { PHASE, isRefusal, interrupted, STOPS } from "../components/guards/messages";
 
 const SYMBOLS: Partial<Record<OpType, string>> = {

@@ -1,6 +1,6 @@
 import * as readline from "node:readline/promises";
 import type { Cloud, HostConfig } from "../components/config";
-import { plural } from "../components/core/text";
+import { plural } from "../components/util/text";
 
 /** What several commands share. */
 

@@ -1,11 +1,26 @@
 import type * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
+import { hasCompute } from "./core/catalogue";
+import type { CloudOutputs } from "./core/outputs";
+import { withDeletedServices } from "./core/removal";
+import type { Service } from "./core/service";
 import { dashboardUrl } from "./core/url";
-import { type Cloud, type CloudOptions, cloudOf, loadSource, loadStackSecrets } from "./config";
+import {
+  type Cloud,
+  cloudOf,
+  type CloudOptions,
+  ConfigError,
+  type Configuration,
+  configurationOf,
+  loadSource,
+  loadStackSecrets,
+  withCatalogue,
+} from "./config";
 import { firstValuesIn } from "./config/first-values";
-import { type Deployed, Deployment } from "./core/deploy";
+import type { ServiceComponent } from "./engine/component";
+import { type Deployed, Deployment } from "./engine/deploy";
 import { Journal } from "./core/journal";
-import { type CloudOutputs, outputs } from "./core/outputs";
+import { outputs } from "./engine/outputs";
 import { currentState, failAtEnd, forOperator, hasEngine, whenInterrupted } from "./core/runtime";
 import { CLOUD, type State } from "./core/state";
 import { Guards } from "./guards";
@@ -19,9 +34,9 @@ import { adminLogin } from "./openstack/registration";
 import { siteSdk } from "./openstack/site-sdk";
 import { deployedHistory, nextHistory } from "./release/history";
 import { Secrets } from "./secrets";
-import { hasCompute } from "./services";
 import { useTimeFactor } from "./core/time";
 import { floatingNetwork } from "./config/providers";
+import { BUILT_IN, type ServiceName } from "./services";
 
 /** The options of docs/options.md. Secrets stay in the stack file, where Pulumi encrypts them. */
 export type OpenStackCloudArgs = CloudOptions;
@@ -36,7 +51,7 @@ const declared = new WeakSet<object>();
  */
 export class OpenStackCloud extends pulumi.ComponentResource {
   /** All options with their defaults filled in, and no secret. */
-  readonly configuration: Cloud;
+  readonly configuration: Configuration;
   /** Addresses, hosts and keys. */
   readonly outputs: CloudOutputs;
   /** Keystone's public address. */
@@ -77,10 +92,10 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       hosts: hosts(cloud, secrets, inCloud, knownHosts(state.resources)),
     };
     const releases = nextHistory(cloud, deployedHistory(state, journal));
-    this.#deployed = new Deployment(context, releases, guards?.batches).all();
+    this.#deployed = refusing(() => new Deployment(context, releases, guards?.batches).all());
     this.#login = adminLogin(context);
 
-    this.configuration = cloud;
+    this.configuration = configurationOf(cloud);
     const planned = outputs(context);
     // A refused rotation must not put the new secrets into the stack's outputs.
     const gated = (secret: pulumi.Output<string>): pulumi.Output<string> =>
@@ -99,7 +114,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     );
     this.registerOutputs({
       ...planned,
-      ...{ configuration: cloud, journal: journal.entries, releases },
+      ...{ configuration: this.configuration, journal: journal.entries, releases },
       firstValues: recordedValues(state) ?? firstValuesIn(cloud),
       ...guards?.seedRecord,
       ...(earlierTexts.length > 0 && { earlierTexts }),
@@ -119,6 +134,23 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       dependsOn: [...this.#deployed.last],
     });
     return this.#provider;
+  }
+
+  /**
+   * A service with its hosts and endpoints. A resource that has it in `dependsOn` is created when the service works.
+   *
+   * @param which The name of a built-in one, or what an extension has defined.
+   */
+  service(which: ServiceName | Pick<Service, "name">): ServiceComponent {
+    const name = typeof which === "string" ? which : which.name;
+    const { services } = this.#deployed;
+    const component = services.get(name);
+    if (!component)
+      throw new pulumi.RunError(
+        `service("${name}"): the cloud has no such service. Fix: add it to services or extensions, or choose from ${[...services.keys()].join(", ")}`,
+      );
+    component.awaitable();
+    return component;
   }
 
   /** Of the network `external` and the provider networks, by name. */
@@ -156,6 +188,14 @@ export class OpenStackCloud extends pulumi.ComponentResource {
   }
 }
 
+function refusing<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw error instanceof ConfigError ? forOperator(error) : error;
+  }
+}
+
 /** Reads the configuration and the state, and refuses what follows from these two alone. */
 function prepare(args?: OpenStackCloudArgs): {
   cloud: Cloud;
@@ -170,17 +210,21 @@ function prepare(args?: OpenStackCloudArgs): {
         "expected one OpenStackCloud in a stack, got two, which would share their secrets. Fix: give each cloud its own stack",
       );
     declared.add(run);
-    const given = loadSource(args);
+    const given = loadSource(BUILT_IN, args);
     const state = currentState();
     const source = { ...given, firstValues: firstValues(state, given.raw) };
     const configured = cloudOf(source);
     useTimeFactor(configured);
     refuseRsaKeys(configured);
     checkFirstValues(configured, state, given.raw);
-    const cloud = withoutSkippedUpdate(configured, state);
+    const catalogue = withDeletedServices(configured.catalogue, state.resources);
+    const cloud = withoutSkippedUpdate(
+      withCatalogue(configurationOf(configured), catalogue),
+      state,
+    );
     const journal = new Journal(state);
     if (!hasEngine()) return { cloud, state, journal };
-    const guards = new Guards(cloud, source, loadStackSecrets(), state, journal);
+    const guards = new Guards(cloud, source, loadStackSecrets(BUILT_IN), state, journal);
     guards.checkChange();
     return { cloud, state, journal, guards };
   } catch (error) {

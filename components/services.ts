@@ -1,59 +1,90 @@
-import { type Cloud, hostsWith } from "./config";
-import { optionalServices } from "./config/catalogue";
+import type { Catalogue } from "./config/catalogue";
+import type { Purposes } from "./core/catalogue";
+import { extensible } from "./engine/extensions";
 import { acme } from "./ha/acme/acme";
 import { haproxy } from "./ha/haproxy/haproxy";
+import { options as haproxyOptions } from "./ha/haproxy/options";
+import { options as pacemakerOptions } from "./ha/pacemaker/options";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
 import { tlsProxy } from "./ha/tls-proxy/tls-proxy";
 import { base } from "./hosts/base/base";
 import { watchdog } from "./hosts/watchdog/watchdog";
 import { barbican } from "./openstack/barbican/barbican";
+import { options as barbicanOptions } from "./openstack/barbican/options";
 import { bind } from "./openstack/bind/bind";
+import { cinderBackends } from "./openstack/cinder-backends/cinder-backends";
+import { options as cinderBackendsOptions } from "./openstack/cinder-backends/options";
 import { cinderBackup } from "./openstack/cinder-backup/cinder-backup";
+import { options as cinderBackupOptions } from "./openstack/cinder-backup/options";
 import { cinder } from "./openstack/cinder/cinder";
+import { options as cinderOptions } from "./openstack/cinder/options";
 import { designate } from "./openstack/designate/designate";
+import { options as designateOptions } from "./openstack/designate/options";
 import { glance } from "./openstack/glance/glance";
+import { options as glanceOptions } from "./openstack/glance/options";
 import { heat } from "./openstack/heat/heat";
+import { options as heatOptions } from "./openstack/heat/options";
 import { horizon } from "./openstack/horizon/horizon";
+import { options as horizonOptions } from "./openstack/horizon/options";
 import { instanceHa } from "./openstack/instance-ha/instance-ha";
+import { options as instanceHaOptions } from "./openstack/instance-ha/options";
 import { keystone } from "./openstack/keystone/keystone";
+import { options as keystoneOptions } from "./openstack/keystone/options";
+import { ldap } from "./openstack/ldap/ldap";
+import { options as ldapOptions } from "./openstack/ldap/options";
 import { manilaShare } from "./openstack/manila-share/manila-share";
 import { manila } from "./openstack/manila/manila";
-import { neutron } from "./openstack/neutron/neutron";
+import { options as manilaOptions } from "./openstack/manila/options";
 import { neutronMetadata } from "./openstack/neutron-metadata/neutron-metadata";
-import { nova } from "./openstack/nova/nova";
+import { options as neutronMetadataOptions } from "./openstack/neutron-metadata/options";
+import { neutron } from "./openstack/neutron/neutron";
+import { options as neutronOptions } from "./openstack/neutron/options";
 import { novaCompute } from "./openstack/nova-compute/nova-compute";
+import { options as novaComputeOptions } from "./openstack/nova-compute/options";
+import { nova } from "./openstack/nova/nova";
+import { options as novaOptions } from "./openstack/nova/options";
 import { objectStorage } from "./openstack/object-storage/object-storage";
+import { options as objectStorageOptions } from "./openstack/object-storage/options";
 import { octavia } from "./openstack/octavia/octavia";
-import { ovn } from "./openstack/ovn/ovn";
+import { options as octaviaOptions } from "./openstack/octavia/options";
+import { openid } from "./openstack/openid/openid";
+import { options as openidOptions } from "./openstack/openid/options";
 import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
+import { ovn } from "./openstack/ovn/ovn";
+import { options as placementOptions } from "./openstack/placement/options";
 import { placement } from "./openstack/placement/placement";
-import type { Service } from "./core/service";
 import { unfinished } from "./openstack/unfinished/unfinished";
 import { backup } from "./operations/backup/backup";
+import { options as backupOptions } from "./operations/backup/options";
 import { exporters } from "./operations/exporters/exporters";
+import { options as exportersOptions } from "./operations/exporters/options";
 import { housekeeping } from "./operations/housekeeping/housekeeping";
+import { options as housekeepingOptions } from "./operations/housekeeping/options";
 import { logs } from "./operations/logs/logs";
+import { options as logsOptions } from "./operations/logs/options";
 import { mariadbExporter } from "./operations/mariadb-exporter/mariadb-exporter";
 import { metricsProxy } from "./operations/metrics-proxy/metrics-proxy";
 import { prometheus } from "./operations/prometheus/prometheus";
 import { release } from "./operations/release/release";
 import { restore } from "./operations/restore/restore";
+import { options as timeOptions } from "./operations/time/options";
 import { time } from "./operations/time/time";
+import { options as updatesOptions } from "./operations/updates/options";
 import { updates } from "./operations/updates/updates";
+import { cephClient } from "./shared/ceph-client/ceph-client";
 import { cephMds } from "./shared/ceph-mds/ceph-mds";
 import { ceph } from "./shared/ceph/ceph";
-import { cephClient } from "./shared/ceph-client/ceph-client";
+import { options as cephOptions } from "./shared/ceph/options";
 import { mariadb } from "./shared/mariadb/mariadb";
+import { options as mariadbOptions } from "./shared/mariadb/options";
 import { memcached } from "./shared/memcached/memcached";
+import { options as memcachedOptions } from "./shared/memcached/options";
+import { options as rabbitmqOptions } from "./shared/rabbitmq/options";
 import { rabbitmq } from "./shared/rabbitmq/rabbitmq";
-import { type Carrier, runsOn } from "./core/runs-on";
-import { cinderBackends } from "./openstack/cinder-backends/cinder-backends";
-import { ldap } from "./openstack/ldap/ldap";
-import { openid } from "./openstack/openid/openid";
 
-export { hostsRunning } from "./core/runs-on";
+/** The only list of the built-in services. */
 
-/** Every service by its name, in the order in which a controller needs them. */
+/** Every service by its name, in the order in which a controller needs them. That order is part of the bundles' text. */
 const ALL = {
   base,
   watchdog,
@@ -107,33 +138,67 @@ const ALL = {
 
 export type ServiceName = keyof typeof ALL;
 
-export const SERVICES: readonly Service[] = Object.values(ALL);
+/** The options.ts of every service that has one, in the same order. */
+const OPTIONS = {
+  pacemaker: pacemakerOptions,
+  haproxy: haproxyOptions,
+  mariadb: mariadbOptions,
+  rabbitmq: rabbitmqOptions,
+  memcached: memcachedOptions,
+  keystone: keystoneOptions,
+  ldap: ldapOptions,
+  openid: openidOptions,
+  ceph: cephOptions,
+  glance: glanceOptions,
+  placement: placementOptions,
+  nova: novaOptions,
+  neutron: neutronOptions,
+  cinder: cinderOptions,
+  "cinder-backends": cinderBackendsOptions,
+  barbican: barbicanOptions,
+  heat: heatOptions,
+  "cinder-backup": cinderBackupOptions,
+  "object-storage": objectStorageOptions,
+  octavia: octaviaOptions,
+  designate: designateOptions,
+  manila: manilaOptions,
+  horizon: horizonOptions,
+  "nova-compute": novaComputeOptions,
+  "instance-ha": instanceHaOptions,
+  "neutron-metadata": neutronMetadataOptions,
+  housekeeping: housekeepingOptions,
+  time: timeOptions,
+  logs: logsOptions,
+  updates: updatesOptions,
+  backup: backupOptions,
+  exporters: exportersOptions,
+};
 
-export function service(name: ServiceName): Service {
-  return ALL[name];
+type Listed = typeof OPTIONS;
+
+declare module "./config/catalogue" {
+  // eslint-disable-next-line @typescript-eslint/no-empty-object-type
+  interface BuiltInOptions extends Listed {}
 }
 
-/** Whether a cloud runs servers, and so has all services. */
-export function hasCompute(cloud: Pick<Cloud, "hosts">): boolean {
-  return hostsWith(cloud, "compute").length > 0;
-}
+const PURPOSES: Purposes<ServiceName> = {
+  host: "base",
+  proxy: "haproxy",
+  database: "mariadb",
+  bus: "rabbitmq",
+  identity: "keystone",
+  networks: "neutron",
+  content: ["glance", "nova", "neutron", "cinder"],
+  drains: ["nova-compute", "ceph"],
+  environment: "release",
+  backup: "backup",
+  savedBeforeUpgrade: ["ovn"],
+  checks: "exporters",
+};
 
-/** A whole cloud, or what decides the packages in a lab's images. */
-type Choice = Cloud | Pick<Cloud, "hosts" | "services">;
-
-/** The services that a cloud has. */
-export function servicesIn(cloud: Choice): readonly Service[] {
-  const compute = hasCompute(cloud);
-  const left: string[] = optionalServices.filter((name) => !cloud.services.includes(name));
-  return SERVICES.filter(
-    ({ name, needsCompute, rare, when }) =>
-      (compute || !needsCompute) &&
-      !left.includes(name) &&
-      ("stack" in cloud ? (when?.(cloud) ?? true) : !rare),
-  );
-}
-
-/** The services that run on a host. */
-export function servicesOf(cloud: Choice, host: Carrier): readonly Service[] {
-  return servicesIn(cloud).filter((each) => runsOn(host, each));
-}
+export const BUILT_IN: Catalogue = extensible({
+  services: Object.values(ALL),
+  options: OPTIONS,
+  purposes: PURPOSES,
+  rules: [],
+});

@@ -1,11 +1,12 @@
+import { findService, service, servicesIn, servicesOf } from "../components/core/catalogue";
+import { hostsRunning } from "../components/core/runs-on";
 import type { Service } from "../components/core/service";
-import { openPorts } from "../components/security/ports";
-import { hostsRunning, SERVICES, servicesIn, servicesOf } from "../components/services";
+import { openPorts } from "../components/core/ports";
 import type { Cloud, HostConfig } from "../components/config";
 import { chooseAmong, didYouMean } from "../components/config/errors";
 import type { StepDocument } from "../components/core/document";
 import { documentOf, nameOf, type Plan, type PlanStep, type ResourceState } from "./plan";
-import { plural } from "../components/core/text";
+import { plural } from "../components/util/text";
 import { ownNetworks } from "../components/config/layout";
 
 /** What is asked about. */
@@ -27,7 +28,7 @@ export function explain(subject: Subject, name: string): string {
   if (step) return explainResource(subject, step);
   const short = [...servicesIn(subject.cloud), ...subject.cloud.hosts].map((each) => each.name);
   const names = [...short, ...subject.plan.steps.map(({ urn }) => nameOf(urn))];
-  const known = SERVICES.some((each) => each.name === name);
+  const known = findService(subject.cloud.catalogue, name);
   throw new Error(
     `${name}: ${subject.cloud.stack} has no service, host, step or resource of this name${known ? ", though other clouds do" : ""}. Fix: ${chooseAmong(name, didYouMean(name, names) ? names : short)}`,
   );
@@ -42,9 +43,9 @@ function explainService({ cloud, plan }: Subject, entry: Service): string {
   const [first] = hostsRunning(cloud, entry);
   const onFirst = steps.filter(({ newState }) => documentOf(newState)?.step.host === first?.name);
   const names = servicesIn(cloud).map(({ name }) => name);
-  const needs = runningBefore(plan, entry.name);
+  const needs = runningBefore(plan, entry);
   const secrets = steps.flatMap(({ newState }) => Object.keys(documentOf(newState)?.secrets ?? {}));
-  return sections(`${entry.name}: a service of the layer ${entry.layer}`, {
+  return sections(`${entry.name}: a service of ${entry.module ?? `the layer ${entry.layer}`}`, {
     why: entry.why,
     "runs on": [
       hostsRunning(cloud, entry)
@@ -55,7 +56,9 @@ function explainService({ cloud, plan }: Subject, entry: Service): string {
         : entry.mode,
     ],
     "waits for": list(names.filter((name) => needs.has(name))),
-    "waited for by": list(names.filter((name) => runningBefore(plan, name).has(entry.name))),
+    "waited for by": list(
+      names.filter((name) => runningBefore(plan, service(cloud.catalogue, name)).has(entry.name)),
+    ),
     ports: ports(cloud, entry),
     "health check": entry.health,
     "when it, or its host, dies": entry.whenItDies,
@@ -68,11 +71,10 @@ function explainService({ cloud, plan }: Subject, entry: Service): string {
 }
 
 /** The services that have to run before one does: its steps wait for theirs, or for what is registered with them. */
-function runningBefore(plan: Plan, service: string): Set<string> {
+function runningBefore(plan: Plan, { name, needs = [], stages }: Service): Set<string> {
   const states = new Map(plan.steps.map(({ newState, urn }) => [urn, newState]));
   const found = new Set<string>();
   const seen = new Set<string>();
-  const { needs = [], stages } = SERVICES.find(({ name }) => name === service)!;
   const awaited = Object.values(stages).flatMap(({ afterAll = [] }) => afterAll);
   const named: readonly string[] = [...needs, ...awaited.map((each) => each.split(".")[0]!)];
   const visit = (state: ResourceState | undefined): void => {
@@ -84,13 +86,13 @@ function runningBefore(plan: Plan, service: string): Set<string> {
         continue;
       seen.add(urn);
       if (step === undefined) visit(states.get(urn));
-      else if (step.service !== service && !["install", "configure"].includes(step.stage)) {
+      else if (step.service !== name && !["install", "configure"].includes(step.stage)) {
         found.add(step.service);
       }
     }
   };
   for (const state of states.values()) {
-    if (documentOf(state)?.step.service === service) visit(state);
+    if (documentOf(state)?.step.service === name) visit(state);
   }
   return found;
 }
@@ -145,9 +147,9 @@ function explainHost({ cloud, plan }: Subject, host: HostConfig): string {
 
 // ---- A step, or any other resource ------------------------------------------------------------------------------
 
-function explainResource({ plan }: Subject, { newState, urn }: PlanStep): string {
+function explainResource({ cloud, plan }: Subject, { newState, urn }: PlanStep): string {
   const document = documentOf(newState);
-  const entry = SERVICES.find(({ name }) => name === document?.step.service);
+  const entry = findService(cloud.catalogue, document?.step.service);
   const dependencies = (newState?.dependencies ?? []).map(nameOf).sort();
   const users = plan.steps
     .filter(({ newState: each }) => [...(each?.dependencies ?? []), providerOf(each)].includes(urn))

@@ -1,6 +1,7 @@
 import { PolicyPack, type PolicyResource } from "@pulumi/policy";
+import type { Judged } from "../components/core/rule";
 import { documentOf } from "../plan/plan";
-import { type Judged, RULES, violations, lacking } from "../components/guards/rules";
+import { lacking, RULES, violations } from "../components/guards/rules";
 import { CLOUD, withoutBundles } from "../components/core/state";
 import { RUNNER, withoutSudo } from "../components/core/document";
 import { SHARED } from "../components/core/shared";

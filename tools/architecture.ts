@@ -1,6 +1,6 @@
 import type { Frontend, Service } from "../components/core/service";
-import { grouped } from "../components/core/text";
-import { proxyPort } from "../components/security/ports";
+import { grouped } from "../components/util/text";
+import { proxyPort } from "../components/core/ports";
 
 /**
  * The tables of docs/architecture.md, from the catalogue. Pure; test/unit/docs.test.ts puts

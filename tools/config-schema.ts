@@ -1,5 +1,6 @@
 import { setSecret, setSeed } from "../components/config/errors";
 import { acceptedSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
+import { BUILT_IN } from "../components/services";
 
 /** config.schema.json, the schema of a stack file (`Pulumi.<stack>.yaml`). Editors read it by the first line of that file. */
 
@@ -12,7 +13,7 @@ const secure: JsonSchema = {
 };
 
 export function stackFileSchema(project: string): string {
-  const { properties = {}, required = [] } = acceptedSchema();
+  const { properties = {}, required = [] } = acceptedSchema(BUILT_IN);
   const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
   const names = { project, stack: "STACK" };
   const privateKey = (name: string, option?: JsonSchema): JsonSchema => ({

@@ -1,8 +1,8 @@
-import { Repository } from "../../components/access/repository";
+import { Repository } from "../../components/operations/backup/client";
 import { HostError, needHostFiles, onHost } from "../../components/access/ssh";
 import { type Cloud, hostsWith, presentHosts } from "../../components/config";
 import { jobUnit } from "../../components/core/jobs";
-import { columns } from "../../components/core/text";
+import { columns } from "../../components/util/text";
 import { askAny, knownHosts } from "../../components/guards/host-life";
 import { backUpState } from "../../components/guards/state-backup";
 import { BACKUP_SECONDS } from "../../components/operations/backup/backup";

@@ -1,8 +1,8 @@
 import { imageSpecs } from "../../components/hosts/lab-image";
 import { Secrets } from "../../components/secrets";
-import { execute } from "../../components/core/process";
+import { execute } from "../../components/util/process";
 import { stackCloud } from "../project/stack";
-import { scriptPath } from "../../components/core/paths";
+import { scriptPath } from "../../components/util/paths";
 
 /** Tests that ask the daemons' own parsers need the images, and no lab. */
 export async function run(stack: string): Promise<number> {

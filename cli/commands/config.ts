@@ -1,5 +1,5 @@
 import { stringify } from "yaml";
-import { ConfigError, isSecretOption } from "../../components/config";
+import { ConfigError, configurationOf, isSecretOption } from "../../components/config";
 import { formatPath } from "../../components/config/errors";
 import { setOption, unsetOption } from "../operations/config/change";
 import { checked } from "../operations/config/check";
@@ -56,7 +56,8 @@ function check(stack: string, { json }: Options): number {
     else console.error(`error: ${result.message}`);
     return FOUND_PROBLEM;
   }
-  const { cloud: configuration, warnings } = result;
+  const { cloud, warnings } = result;
+  const configuration = configurationOf(cloud);
   if (json) {
     console.log(JSON.stringify({ errors: [], warnings, configuration }, null, 2));
   } else {

@@ -1,6 +1,6 @@
 import * as os from "node:os";
-import { hasCompute } from "../../components/services";
 import { stackCloud } from "../project/stack";
+import { hasCompute } from "../../components/core/catalogue";
 import { dashboardUrl } from "../../components/core/url";
 import { announce } from "../terminal";
 import { stackOutputs } from "../project/state";

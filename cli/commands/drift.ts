@@ -8,7 +8,7 @@ import { plannedSteps } from "../operations/drift/steps";
 import { checkOnHost, HostError, needHostFiles } from "../../components/access/ssh";
 import type { ResourceState } from "../../plan/plan";
 import { stackCloud } from "../project/stack";
-import { plural } from "../../components/core/text";
+import { plural } from "../../components/util/text";
 import { stretched } from "../../components/core/time";
 import { ask } from "../terminal";
 import { stackState } from "../project/state";

@@ -1,4 +1,4 @@
-import { quoted } from "../../components/core/text";
+import { quoted } from "../../components/util/text";
 import { INHERITED } from "../project/environment";
 
 /** The stack stays the person's choice, and the rest is the shell's own. */

@@ -3,7 +3,7 @@ import { explain } from "../../plan/explain";
 import { readPlan } from "../project/plan-file";
 import { planned } from "../project/room";
 import { stackCloud } from "../project/stack";
-import { ROOT } from "../../components/core/paths";
+import { ROOT } from "../../components/util/paths";
 
 /** Without the stack's state and secrets. */
 export async function run(

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+import { NAMESPACE, PACKAGE } from "../../components/util/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { projectFiles, type Site } from "../operations/site";
 import { useToolchain } from "../project/environment";

@@ -1,5 +1,5 @@
-import { scriptPath } from "../../components/core/paths";
-import { execute } from "../../components/core/process";
+import { scriptPath } from "../../components/util/paths";
+import { execute } from "../../components/util/process";
 import { labOwner } from "../../components/hosts/lab-owner";
 import { projectName } from "../project/name";
 import { shortName } from "../../components/config/hosts";

@@ -1,6 +1,7 @@
+import { stackCatalogue } from "../project/stack-file";
 import { needHostFiles } from "../../components/access/ssh";
+import { findService } from "../../components/core/catalogue";
 import { asRoot } from "../../components/core/document";
-import { SERVICES } from "../../components/services";
 import { followRequest, requestId } from "../operations/request";
 import { FOUND_PROBLEM } from "../program";
 import { stackCloud } from "../project/stack";
@@ -46,10 +47,13 @@ export function run(
     throw new Error(
       "expected a host and a service, or only --request. Fix: ./cloud logs HOST SERVICE",
     );
-  const names = SERVICES.map(({ name }) => name);
-  if (!names.includes(service))
+  const catalogue = stackCatalogue(stack);
+  const names = catalogue.services.map(({ name }) => name);
+  const entry = findService(catalogue, service);
+  if (!entry)
     throw new Error(`expected a service, got ${service}. Fix: choose from ${names.join(", ")}`);
-  const units = (UNITS[service] ?? [service]).map((unit) => `-u '${unit}*'`).join(" ");
+  const ofSite = entry.module ? [...(entry.units ?? []), ...(entry.ownUnits ?? [])] : [];
+  const units = (UNITS[service] ?? [service, ...ofSite]).map((unit) => `-u '${unit}*'`).join(" ");
   const files = `/var/log/openstack-ha/${service}-*.log /var/log/${FOLDERS[service] ?? service}/*.log`;
   // Some daemons write to the journal only.
   const command = follow

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { stringify } from "yaml";
+import { servicesIn } from "../../components/core/catalogue";
 import { sortedJson } from "../../components/core/document";
 import { plainAuthorities } from "../../components/guards/certificate";
 import { grafanaDashboard } from "../../components/operations/prometheus/overview";
@@ -11,8 +12,7 @@ import {
   scraperTls,
 } from "../../components/operations/prometheus/rules";
 import { plainSecret } from "../../components/secrets";
-import { usesTls } from "../../components/security/stages";
-import { servicesIn } from "../../components/services";
+import { usesTls } from "../../components/core/tls-stages";
 import { stackCloud } from "../project/stack";
 import { stackSecrets } from "../project/state";
 import { announce } from "../terminal";

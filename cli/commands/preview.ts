@@ -1,5 +1,5 @@
 import { writeReport } from "../operations/report";
-import { plural } from "../../components/core/text";
+import { plural } from "../../components/util/text";
 import { announce } from "../terminal";
 import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";

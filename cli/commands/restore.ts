@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import { writeCredentials } from "../../components/access/credentials";
-import { Repository } from "../../components/access/repository";
+import { tagOf } from "../../components/config/restore";
+import { hasCompute } from "../../components/core/catalogue";
+import { Repository } from "../../components/operations/backup/client";
 import { needHostFiles, sshConfig } from "../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../components/config";
 import { pulumi } from "../../components/core/pulumi";
@@ -9,9 +11,8 @@ import { checkBackup, restoreObjections } from "../../components/guards/restore"
 import { skipping } from "../../components/guards/skip";
 import type { SavedState } from "../../components/guards/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
-import { plural } from "../../components/core/text";
-import { losesAllMonitors, tagOf } from "../../components/operations/restore/restore";
-import { hasCompute } from "../../components/services";
+import { losesAllMonitors } from "../../components/shared/ceph/restored";
+import { plural } from "../../components/util/text";
 import { offerMaps } from "../operations/ceph-maps";
 import { compare as compareRecords, type Differences } from "../operations/records/compare";
 import { look } from "../operations/records/look";

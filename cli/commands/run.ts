@@ -1,4 +1,4 @@
-import { execute } from "../../components/core/process";
+import { execute } from "../../components/util/process";
 
 export function run(
   _: string,

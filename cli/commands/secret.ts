@@ -3,7 +3,7 @@ import { Journal } from "../../components/core/journal";
 import type { State } from "../../components/core/state";
 import { deployedSecurity } from "../../components/guards/security";
 import { hasCloud } from "../../components/guards/seed";
-import { ROTATION_STEPS } from "../../components/security/stages";
+import { ROTATION_STEPS } from "../../components/core/tls-stages";
 import {
   checkRotation,
   keysForOthers,

@@ -1,5 +1,5 @@
 import { needHostFiles, sshConfig } from "../../components/access/ssh";
-import { execute } from "../../components/core/process";
+import { execute } from "../../components/util/process";
 
 export async function run(
   stack: string,

@@ -3,7 +3,7 @@ import { cloudNotices, isUrgent, noticeLines } from "../operations/notices";
 import { stackCloud } from "../project/stack";
 import { healthWithin } from "../../components/guards/health";
 import { healthTable } from "../../components/guards/health-table";
-import { some } from "../../components/core/text";
+import { some } from "../../components/util/text";
 import { announce } from "../terminal";
 import { FOUND_PROBLEM } from "../program";
 

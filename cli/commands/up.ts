@@ -1,11 +1,11 @@
+import { hasCompute } from "../../components/core/catalogue";
 import { PARALLEL } from "../../components/core/pulumi";
 import { isOfCloud, nameOf } from "../../components/core/state";
-import { plural } from "../../components/core/text";
+import { plural } from "../../components/util/text";
 import { knownHosts } from "../../components/guards/host-life";
 import { hasCloud } from "../../components/guards/seed";
 import { skipping } from "../../components/guards/skip";
 import { backUpState } from "../../components/guards/state-backup";
-import { hasCompute } from "../../components/services";
 import { secureNewCloud } from "../operations/renewal";
 import { COULD_NOT_RUN } from "../program";
 import { changeLines, Progress } from "../progress";

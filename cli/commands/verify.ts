@@ -3,12 +3,12 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import * as readline from "node:readline";
-import { hasCompute } from "../../components/services";
 import { OpenStack } from "../../components/access/openstack";
 import { authorityFile } from "../../components/access/credentials";
 import { stackCloud } from "../project/stack";
 import { commonConf, tempestConf } from "../operations/tempest-conf";
-import { cloudFolder, scriptPath } from "../../components/core/paths";
+import { hasCompute } from "../../components/core/catalogue";
+import { cloudFolder, scriptPath } from "../../components/util/paths";
 import { stackOutputs } from "../project/state";
 import { cleanUp } from "../operations/tempest-cleanup";
 

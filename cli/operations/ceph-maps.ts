@@ -1,10 +1,11 @@
 import { gunzipSync } from "node:zlib";
-import type { Repository } from "../../components/access/repository";
+import type { Repository } from "../../components/operations/backup/client";
 import { applyOnHost, onHost } from "../../components/access/ssh";
 import type { Cloud } from "../../components/config";
 import { taskDocument } from "../../components/core/jobs";
-import { OFFER, OFFERED, otherStorageHosts } from "../../components/operations/restore/restore";
+import { OFFER, OFFERED } from "../../components/operations/restore/restore";
 import { offerTask } from "../../components/shared/ceph/ceph";
+import { otherStorageHosts } from "../../components/shared/ceph/restored";
 
 /**
  * New monitors need the newest maps of all OSDs. The controllers exchange theirs through the backups' repository, which other hosts can't

@@ -2,9 +2,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud } from "../../components/config";
 import { changedVersions, parseLock } from "../../components/config/release";
-import { ROOT, scriptPath } from "../../components/core/paths";
-import { collect } from "../../components/core/process";
-import { plural, some } from "../../components/core/text";
+import { ROOT, scriptPath } from "../../components/util/paths";
+import { collect } from "../../components/util/process";
+import { plural, some } from "../../components/util/text";
 import { hasEnvironment, hasOwnLock, lockFile, lockOf } from "../../components/release/environment";
 import { writeOption } from "../project/stack-edit";
 

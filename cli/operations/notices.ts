@@ -1,11 +1,11 @@
 import { checkOnHost, HostError } from "../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../components/config";
+import { servicesIn } from "../../components/core/catalogue";
 import { CHECK_SECONDS, noticeTasks } from "../../components/core/checks";
 import { taskDocument } from "../../components/core/jobs";
-import { grouped, some } from "../../components/core/text";
+import { grouped, some } from "../../components/util/text";
 import type { Health } from "../../components/guards/health";
 import { shortened } from "../../components/guards/health-table";
-import { servicesIn } from "../../components/services";
 
 /** What `status` begins with. None of it is a failed check: a full disk or a user's stuck request must not hold up an `up`. */
 

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { violations, RULES } from "../../components/guards/rules";
+import { rulesOf, violations } from "../../components/guards/rules";
+import { BUILT_IN } from "../../components/services";
 import { unbundled } from "../../plan/bundles";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
@@ -8,7 +9,7 @@ import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markd
 import { readPlan } from "../project/plan-file";
 import { planned } from "../project/room";
 import { stackCloud } from "../project/stack";
-import { ROOT } from "../../components/core/paths";
+import { ROOT } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
 
@@ -40,7 +41,7 @@ interface Options {
   readonly output?: string;
 }
 
-type Planned = Pick<ReportOptions, "notes" | "violations"> & { readonly plan: Plan };
+type Planned = Pick<ReportOptions, "catalogue" | "notes" | "violations"> & { readonly plan: Plan };
 
 async function planOf(stack: string, options: Options): Promise<Planned> {
   const { notes, plan } = await chosenPlan(stack, options);
@@ -48,16 +49,18 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
   if (plan.steps.some(({ urn }) => !urn.startsWith(`urn:pulumi:${stack}::`)))
     return {
       plan,
+      catalogue: BUILT_IN,
       notes: [
         "The policies were not checked: the plan is of another stack. Name it with `--stack`.",
       ],
     };
-  const { backend, hosts } = stackCloud(stack);
+  const cloud = stackCloud(stack);
+  const { backend, catalogue, hosts } = cloud;
   const documents = unbundled(plan).steps.flatMap(({ newState }) => documentOf(newState) ?? []);
   // A report is often made on another machine than the operator's, with another passphrase.
-  const rules = RULES.filter(({ name }) => name !== "passphrase-outside-the-lab");
+  const rules = rulesOf(cloud).filter(({ name }) => name !== "passphrase-outside-the-lab");
   const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };
-  return { plan, notes, violations: violations(judged, rules) };
+  return { plan, catalogue, notes, violations: violations(judged, rules) };
 }
 
 async function chosenPlan(

@@ -1,6 +1,6 @@
 import { HostError, onHost } from "../../components/access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../components/config";
-import { printable } from "../../components/core/text";
+import { printable } from "../../components/util/text";
 import { LOG_FILES } from "../../components/operations/logs/logs";
 
 /** One request in the logs of all hosts. */

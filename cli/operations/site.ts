@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { parseDocument, stringify, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Cloud } from "../../components/config";
-import { NAMESPACE, PACKAGE } from "../../components/core/paths";
+import { NAMESPACE, PACKAGE } from "../../components/util/paths";
 import { NEWEST_RELEASE } from "../../components/config/release";
 import { roles } from "../../components/config/schema";
 import { renewedUntil } from "../../components/config/security";

@@ -1,14 +1,14 @@
 import { applyOnHost } from "../../components/access/ssh";
 import { type Cloud, type HostConfig, presentHosts } from "../../components/config";
 import type { HostUpdate, UpdateRecord } from "../../components/config/update-record";
+import { servicesIn, servicesOf } from "../../components/core/catalogue";
 import { scriptFile } from "../../components/core/document";
 import { taskDocument } from "../../components/core/jobs";
 import type { Service } from "../../components/core/service";
-import { grouped, some } from "../../components/core/text";
-import { APT_SCRIPTS, aptParams } from "../../components/operations/updates/apt";
+import { grouped, some } from "../../components/util/text";
+import { APT_SCRIPTS, aptParams } from "../../components/hosts/base/apt";
 import { runsEnvironment, updatedUnits } from "../../components/operations/updates/updates";
 import { hasEnvironment, lockOf } from "../../components/release/environment";
-import { servicesIn, servicesOf } from "../../components/services";
 
 const SECONDS = 1800;
 

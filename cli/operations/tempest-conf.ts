@@ -1,15 +1,16 @@
 import * as fs from "node:fs";
-import { servicesIn, SERVICES } from "../../components/services";
+import { servicesIn } from "../../components/core/catalogue";
+import type { Outputs } from "../../components/core/outputs";
 import type { Cloud } from "../../components/config";
 import { OpenStack } from "../../components/access/openstack";
-import { scriptPath } from "../../components/core/paths";
-import { type Outputs } from "../../components/core/outputs";
-import { type IniSections, merged } from "../../components/core/render";
+import { BUILT_IN } from "../../components/services";
+import { scriptPath } from "../../components/util/paths";
+import { type IniSections, merged } from "../../components/util/render";
 import type { Tested } from "../../components/core/tempest";
 
 /** What Tempest has to know of every cloud. oslo.config merges sections of the same name. */
 export function commonConf(): string {
-  const sections = merged(SERVICES.map(({ tempest }) => tempest?.common ?? {}));
+  const sections = merged(BUILT_IN.services.map(({ tempest }) => tempest?.common ?? {}));
   return fs.readFileSync(scriptPath("tempest/tempest.conf"), "utf8") + text(sections);
 }
 
@@ -29,9 +30,9 @@ export async function tempestConf(
       ...(authority !== undefined && { ca_certificates_file: authority }),
     },
     service_available: Object.fromEntries(
-      SERVICES.filter(
-        ({ layer, frontends }) => layer === "openstack" && frontends?.[0]?.vips.length,
-      ).map((each) => [each.tempest?.name ?? each.name, present.has(each.name)]),
+      cloud.catalogue.services
+        .filter(({ layer, frontends }) => layer === "openstack" && frontends?.[0]?.vips.length)
+        .map((each) => [each.tempest?.name ?? each.name, present.has(each.name)]),
     ),
   };
   const parts = [sections];

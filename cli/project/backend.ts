@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { ROOT } from "../../components/core/paths";
+import { ROOT } from "../../components/util/paths";
 import { NO_STACK, ownBackend, ownFolder, pulumi, qualified } from "../../components/core/pulumi";
 import { endOrphans } from "../../components/guards/orphans";
 import { projectName } from "./name";

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { execute } from "../../components/core/process";
+import { execute } from "../../components/util/process";
 import { followOwnState } from "./backend";
 import { stackFile } from "./stack-file";
-import { ROOT, scriptPath } from "../../components/core/paths";
+import { ROOT, scriptPath } from "../../components/util/paths";
 
 /** The environment that the command was started in. */
 export const INHERITED: Readonly<NodeJS.ProcessEnv> = { ...process.env };

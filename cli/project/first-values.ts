@@ -4,7 +4,7 @@ import {
   newestValues,
   setsAll,
 } from "../../components/config/first-values";
-import { remember } from "../../components/config/once";
+import { remember } from "../../components/util/once";
 import type { Options } from "../../components/config/tree";
 import { NO_STACK } from "../../components/core/pulumi";
 import { readState } from "../../components/core/state";

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { ARGUMENTS_FILE } from "../../components/config/arguments";
 import type { Options } from "../../components/config/tree";
-import { ROOT } from "../../components/core/paths";
+import { ROOT } from "../../components/util/paths";
 import { useToolchain } from "./environment";
 import { Room } from "./room";
 import { mayBeInCode, programArguments } from "./stack-file";

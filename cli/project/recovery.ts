@@ -7,7 +7,7 @@ import { isEncrypted } from "../../components/config/secret-options";
 import { decoded } from "../../components/config/spelling";
 import type { StackFile } from "../../components/config/stack-file";
 import { type Options, type Path, pathsOf, valueAt, withValue } from "../../components/config/tree";
-import { NAMESPACE, ROOT } from "../../components/core/paths";
+import { NAMESPACE, ROOT } from "../../components/util/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { deployedCloud, readState, type State } from "../../components/core/state";
 import { recordedValues } from "../../components/guards/first-values";

@@ -4,10 +4,11 @@ import * as path from "node:path";
 import { stringify } from "yaml";
 import { withoutLiterals } from "../../components/config/tree";
 import { parseYaml } from "../../components/config/yaml";
+import { BUILT_IN } from "../../components/services";
 import { failure, type Inputs, parsePlan } from "../../plan/plan";
-import type { Outcome } from "../../components/core/process";
+import type { Outcome } from "../../components/util/process";
 import type { Planned } from "../../plan/report/compare";
-import { NAMESPACE, foldersUp } from "../../components/core/paths";
+import { NAMESPACE, foldersUp } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
 import { isSecretOption } from "../../components/config/schema";
@@ -58,7 +59,9 @@ export class Room {
       await room.pulumi(["stack", "init", stack, "--no-select"]);
       room.salt =
         /^encryptionsalt: (.*)$/m.exec(fs.readFileSync(room.stackFile, "utf8"))?.[1] ?? "";
-      room.firstValues = valuesOfFile(readStackFile(root, namesOf(stack), true)?.options ?? {});
+      room.firstValues = valuesOfFile(
+        readStackFile(BUILT_IN, root, namesOf(stack), true)?.options ?? {},
+      );
       await room.configure(withoutSecrets(fs.readFileSync(file, "utf8")));
       return room;
     } catch (error) {

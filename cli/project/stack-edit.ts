@@ -3,7 +3,8 @@ import { withoutSecretOptions } from "../../components/config/secret-options";
 import { decoded, respellAt, respellKey } from "../../components/config/spelling";
 import { isMap, type Options, type Path, valueAt, withValue } from "../../components/config/tree";
 import { parseYaml } from "../../components/config/yaml";
-import { ROOT } from "../../components/core/paths";
+import { BUILT_IN } from "../../components/services";
+import { ROOT } from "../../components/util/paths";
 import { editableStack, stackSource } from "./stack";
 import { programArguments, projectText } from "./stack-file";
 import { keyFor, writeProjectFile } from "./stack-write";
@@ -29,19 +30,19 @@ export function planEdit(stack: string, option: Path, value: unknown): Edit {
   const block = String(option[0]);
   const own = editableStack(stack, block);
   const plain = withoutSecretOptions(own.options);
-  const { file } = withFiles(plain, ROOT);
+  const { file } = withFiles(BUILT_IN, plain, ROOT);
   if (file !== undefined && belongsInInventory(option) && valueAt(plain, option) === undefined) {
     const { hosts, ...inventory } = parseYaml(projectText(file), file).value as Options;
     const options = changed({ hosts, inventory }, option, value);
     const content = withValue(options.inventory, ["hosts"], options.hosts);
-    return edit(file, content, withFiles(plain, ROOT, content));
+    return edit(file, content, withFiles(BUILT_IN, plain, ROOT, content));
   }
   const options = changed(own.options, option, value);
   const content =
     options === own.options
       ? own.content
       : withValue(own.content, ["config", keyFor(own, block)], options[block]);
-  return edit(own.name, content, withFiles(withoutSecretOptions(options), ROOT));
+  return edit(own.name, content, withFiles(BUILT_IN, withoutSecretOptions(options), ROOT));
 }
 
 /** The same for an option of a host, by its short name. */
@@ -68,7 +69,7 @@ function changed(given: Options, option: Path, value: unknown): Options {
   for (const key of option) {
     let parent = decoded(valueAt(options, written));
     if (typeof key === "number" && parent && !Array.isArray(parent))
-      parent = respellAt(written, parent, { mistakes: [], warnings: [] });
+      parent = respellAt(BUILT_IN, written, parent, { mistakes: [], warnings: [] });
     options = withValue(options, written, parent);
     const keys = Object.keys(isMap(parent) ? parent : {});
     written = [...written, keys.find((each) => respellKey(written, each) === key) ?? key];

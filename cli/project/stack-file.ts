@@ -1,11 +1,14 @@
 import * as path from "node:path";
 import type { Names } from "../../components/config";
+import type { Catalogue } from "../../components/config/catalogue";
 import { ConfigError } from "../../components/config/errors";
+import { withExtensions } from "../../components/config/source";
 import { respell } from "../../components/config/spelling";
 import { readStackFile, type StackFile, stackFileName } from "../../components/config/stack-file";
 import type { Options } from "../../components/config/tree";
 import { readText } from "../../components/config/yaml";
-import { NAMESPACE, ROOT } from "../../components/core/paths";
+import { BUILT_IN } from "../../components/services";
+import { NAMESPACE, ROOT } from "../../components/util/paths";
 import { isSecretOption } from "../../components/config/schema";
 
 /** The project's stack files. Doesn't load Pulumi's SDK: every command begins with it. */
@@ -24,7 +27,7 @@ export function mayBeInCode(stack: string): boolean {
       content = {},
       options = {},
       strays = [],
-    } = readStackFile(ROOT, namesOf(stack), true) ?? {};
+    } = readStackFile(BUILT_IN, ROOT, namesOf(stack), true) ?? {};
     return (
       Object.keys(content).length > 0 &&
       strays.length === 0 &&
@@ -42,9 +45,14 @@ export function rawOptions(stack: string): StackFile {
   return { ...file, options: { ...file.options, ...programArguments.get(stack) } };
 }
 
+/** With those of the stack's extensions that can be loaded. */
+export function stackCatalogue(stack: string): Catalogue {
+  return withExtensions(BUILT_IN, rawOptions(stack).options, ROOT).catalogue;
+}
+
 /** A stack's file as it is written, with its mistakes. */
 export function openStackFile(stack: string): StackFile {
-  const file = readStackFile(ROOT, namesOf(stack), programArguments.has(stack));
+  const file = readStackFile(BUILT_IN, ROOT, namesOf(stack), programArguments.has(stack));
   if (file) return file;
   throw new Error(
     `the stack ${stack} has no file ${stackFileName(ROOT, stack)}. Fix: write it, or name another stack: -s dev`,
@@ -58,7 +66,7 @@ export function openStackFile(stack: string): StackFile {
  */
 export function stackFile(stack: string): Options {
   const file = rawOptions(stack);
-  const { options, mistakes } = respell(file.options);
+  const { options, mistakes } = respell(stackCatalogue(stack), file.options);
   mistakes.unshift(...file.strays);
   if (mistakes.length > 0) throw new ConfigError(namesOf(stack), mistakes);
   return Object.fromEntries(

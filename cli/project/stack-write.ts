@@ -4,7 +4,7 @@ import { optionOf } from "../../components/config/namespace";
 import { secretOptions } from "../../components/config/schema";
 import type { StackFile } from "../../components/config/stack-file";
 import { withValue } from "../../components/config/tree";
-import { NAMESPACE, ROOT } from "../../components/core/paths";
+import { NAMESPACE, ROOT } from "../../components/util/paths";
 import { openStackFile, projectText } from "./stack-file";
 import { withContent } from "./yaml-edit";
 

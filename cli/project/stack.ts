@@ -13,7 +13,8 @@ import { emptyFile, type StackFile } from "../../components/config/stack-file";
 import { withoutLiterals } from "../../components/config/tree";
 import { stackFirstValues } from "./first-values";
 import { namesOf, openStackFile, programArguments, rawOptions } from "./stack-file";
-import { ROOT } from "../../components/core/paths";
+import { BUILT_IN } from "../../components/services";
+import { ROOT } from "../../components/util/paths";
 import { useTimeFactor } from "../../components/core/time";
 
 /** A stack's options, as the commands see them. */
@@ -45,7 +46,7 @@ export function stackSource(stack: string): Source {
   if (file.strays.length > 0) throw new ConfigError(names, file.strays);
   if (Object.keys(plain).length === 0) throw new ConfigError(names, [emptyFile(file)]);
   checkEncryption(names, file.options);
-  const { mistakes, warnings = [], ...source } = withFiles(plain, ROOT);
+  const { mistakes, warnings = [], ...source } = withFiles(BUILT_IN, plain, ROOT);
   return {
     ...source,
     firstValues: stackFirstValues(stack, source.raw),

@@ -1,6 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { ownOptions, type StackSecrets, type Cloud } from "../../components/config";
-import { NAMESPACE } from "../../components/core/paths";
+import type { Outputs } from "../../components/core/outputs";
+import { BUILT_IN } from "../../components/services";
+import { NAMESPACE } from "../../components/util/paths";
 import { pulumi, NO_STACK, type Place, qualified } from "../../components/core/pulumi";
 import {
   CLOUD,
@@ -9,7 +11,6 @@ import {
   type ResourceState,
   type State,
 } from "../../components/core/state";
-import type { Outputs } from "../../components/core/outputs";
 import { lostSeed } from "../../components/guards/messages";
 import { hasCloud, seedRefusals } from "../../components/guards/seed";
 import { isEncrypted } from "../../components/config/secret-options";
@@ -50,7 +51,7 @@ export function stackSecrets(stack: string, file?: string): StackSecrets {
       .filter(([, { secret }]) => secret)
       .map(([name, { objectValue, value }]) => [name, objectValue ?? value]),
   );
-  return respell(secrets).options;
+  return respell(BUILT_IN, secrets).options;
 }
 
 interface StackEntry {

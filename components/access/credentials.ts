@@ -1,13 +1,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { stringify } from "yaml";
-import { hasCompute } from "../services";
+import { hasCompute } from "../core/catalogue";
+import type { Outputs } from "../core/outputs";
 import type { Cloud, SshAccess } from "../config";
 import { dashboardUrl } from "../core/url";
-import { quoted } from "../core/text";
+import { quoted } from "../util/text";
 import { topologySvg } from "./topology";
-import { cloudFolder } from "../core/paths";
-import { type Outputs } from "../core/outputs";
+import { cloudFolder } from "../util/paths";
 import { stretched } from "../core/time";
 
 const ONLY_OWNER = 0o600;

@@ -4,8 +4,8 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { TEST_IMAGE } from "../config/images";
 import { eventually, Final, ignoring, type Json, type OpenStack, type Thing } from "./openstack";
-import { cloudFolder } from "../core/paths";
-import { collect } from "../core/process";
+import { cloudFolder } from "../util/paths";
+import { collect } from "../util/process";
 import { stretched } from "../core/time";
 
 /** Servers (VMs) for commands, tests and benches: a network with a router, floating addresses, volumes, and ssh into them. */

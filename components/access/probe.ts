@@ -2,7 +2,7 @@ import type { ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { collect } from "../core/process";
+import { collect } from "../util/process";
 import { parseRefusal, type Unreached } from "./refusal";
 
 /** Logs in to a host as a remote command of Pulumi does, but with OpenSSH, which has time limits and says what is wrong. */

@@ -2,9 +2,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { asRoot, RUNNER } from "../core/document";
 import type { Cloud, HostConfig } from "../config";
-import { collect } from "../core/process";
-import { quoted } from "../core/text";
-import { cloudFolder } from "../core/paths";
+import { collect } from "../util/process";
+import { quoted } from "../util/text";
+import { cloudFolder } from "../util/paths";
 import { stretched } from "../core/time";
 
 /** How the tools reach hosts, by ssh. */

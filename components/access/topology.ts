@@ -1,7 +1,7 @@
+import { servicesOf } from "../core/catalogue";
 import type { Service } from "../core/service";
-import { servicesOf } from "../services";
 import { type Cloud, type HostConfig } from "../config";
-import { plural } from "../core/text";
+import { plural } from "../util/text";
 import { ownNetworks } from "../config/layout";
 
 /** The cloud as a picture: the address that users reach, the hosts behind it by their roles, and what runs there. Pure. */
@@ -13,6 +13,7 @@ const MARGIN = 24;
 const CHARACTER = 7.2;
 const BOX = { height: 34, gap: 12 };
 const LAYERS: readonly (readonly [Service["layer"], string])[] = [
+  ["site", "Site"],
   ["openstack", "OpenStack"],
   ["ha", "Availability"],
   ["shared", "Shared"],

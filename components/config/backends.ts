@@ -1,5 +1,4 @@
 import { hasOneController } from "./availability";
-import { SERVICE_OPTIONS } from "./catalogue";
 import type { Cloud } from "./cloud";
 import { hasCompute } from "./layout";
 import { type Candidate, checkNames, type Report } from "./rules";
@@ -28,7 +27,7 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
   if (!ceph || !volumeBackends) return;
   checkCeph(candidate, report);
   for (const [i, name] of (candidate.settings.services ?? []).entries())
-    if ("needsOwnCeph" in SERVICE_OPTIONS[name] && (ceph.external || !ceph.enabled))
+    if (candidate.catalogue.options[name]!.needsOwnCeph && (ceph.external || !ceph.enabled))
       report(
         `services[${i}]`,
         `${name} needs the cloud's own Ceph`,

@@ -1,7 +1,8 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { z } from "zod";
+import type { Catalogue } from "./catalogue";
 import type { Fix, Lock } from "./release";
-import type { configSchema, networkNames, roles, secretOptions, Settings } from "./schema";
+import type { ConfigSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
 import type { Layout, PhysicalNetwork } from "./layout";
 import type { UpdateRecord } from "./update-record";
@@ -126,7 +127,12 @@ type PlainOptions = Omit<
 >;
 
 /** Everything that decides the plan: known before anything runs, without a secret, sorted, frozen. */
-export interface Cloud extends DeepReadonly<PlainOptions> {
+export interface Cloud extends Configuration {
+  readonly catalogue: Catalogue;
+}
+
+/** The part of it that is data, as the state keeps it and commands print it. */
+export interface Configuration extends DeepReadonly<PlainOptions> {
   readonly project: string;
   readonly stack: string;
   /** Deprecated options that the stack sets. */
@@ -196,5 +202,5 @@ export interface StackSecrets {
 
 /** The options of docs/options.md, as arguments. Secrets stay in the stack file, where Pulumi encrypts them. */
 export type CloudOptions = DeepReadonly<
-  Omit<z.input<typeof configSchema>, (typeof secretOptions)[number]>
+  Omit<z.input<ConfigSchema>, (typeof secretOptions)[number]>
 >;

@@ -1,4 +1,4 @@
-import { SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
+import { type Catalogue, serviceBlocks } from "./catalogue";
 import { hasCompute } from "./layout";
 import type { Candidate, Report } from "./rules";
 import type { Settings } from "./schema";
@@ -10,9 +10,9 @@ const USUAL_OVERFLOW = 10;
 
 /** All services write through one member of the database: it has to take all their connections. */
 export function checkConnections(candidate: Candidate, report: Report, warn: Report): void {
-  const { hosts, allHosts } = candidate;
+  const { catalogue, hosts, allHosts } = candidate;
   const used = [
-    ...Object.entries(serviceBlocks).flatMap(([name, block]) =>
+    ...Object.entries(serviceBlocks(catalogue)).flatMap(([name, block]) =>
       block.def.type === "optional" ? [] : name,
     ),
     "services",
@@ -25,7 +25,8 @@ export function checkConnections(candidate: Candidate, report: Report, warn: Rep
     galera: { maxConnections },
   } = settings;
   const controllers = hosts.filter(({ roles }) => roles.includes("controller")).length;
-  const each = (overflow: number): number => connections(settings, hasCompute(hosts), overflow);
+  const each = (overflow: number): number =>
+    connections(catalogue, settings, hasCompute(hosts), overflow);
   const needed = (overflow: number): number => controllers * each(overflow) + SPARE_CONNECTIONS;
   if (needed(poolOverflow) <= maxConnections) return;
   const note = needed(Math.min(poolOverflow, USUAL_OVERFLOW)) > maxConnections ? report : warn;
@@ -37,7 +38,12 @@ export function checkConnections(candidate: Candidate, report: Report, warn: Rep
 }
 
 /** Of one controller. */
-function connections(settings: Settings, compute: boolean, overflow: number): number {
+function connections(
+  catalogue: Catalogue,
+  settings: Settings,
+  compute: boolean,
+  overflow: number,
+): number {
   const { database, workers } = settings;
   const limit = database.poolSize + overflow;
   const pools = {
@@ -47,11 +53,8 @@ function connections(settings: Settings, compute: boolean, overflow: number): nu
     daemon: workers.rpc * database.poolSize,
   };
   const named: readonly string[] = settings.services;
-  return Object.entries(SERVICE_OPTIONS)
+  return Object.entries(catalogue.options)
     .filter(([name]) => compute || name === "keystone")
-    .filter(([name, each]) => !("optional" in each) || named.includes(name))
-    .reduce(
-      (sum, [, each]) => sum + ("connections" in each ? each.connections(pools, settings) : 0),
-      0,
-    );
+    .filter(([name, each]) => !each.optional || named.includes(name))
+    .reduce((sum, [, each]) => sum + (each.connections?.(pools, settings as never) ?? 0), 0);
 }

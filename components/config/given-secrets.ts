@@ -21,6 +21,7 @@ export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
 interface Users extends Partial<
   Pick<Cloud, "backup" | "ldap" | "monitoring" | "openid" | "volumeBackends">
 > {
+  readonly catalogue: Cloud["catalogue"];
   readonly ceph?: Pick<Cloud["ceph"], "external">;
   readonly tls?:
     { readonly acme?: { readonly variables: readonly string[] } | undefined } | undefined;
@@ -29,6 +30,7 @@ interface Users extends Partial<
 /** Those that a cloud needs, besides the passwords of BMCs. */
 export function givenSecrets({
   backup,
+  catalogue,
   ceph,
   ldap,
   monitoring,
@@ -45,6 +47,9 @@ export function givenSecrets({
     ...(openid ? ["openid-client"] : []),
     ...volumeBackends.flatMap(({ name, secrets }) =>
       secrets.map((option) => backendSecret(name, option)),
+    ),
+    ...Object.values(catalogue.options).flatMap(({ module, secrets = {} }) =>
+      module ? Object.keys(secrets).filter((name) => secrets[name]!.given) : [],
     ),
   ];
 }

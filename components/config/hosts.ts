@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig, Role } from "./cloud";
-import { once } from "./once";
+import { once } from "../util/once";
 
 /** Questions about a cloud's hosts. */
 

@@ -7,7 +7,7 @@
 
 export type * from "./cloud";
 export { ConfigError, exposed } from "./errors";
-export { parseSource, resolveSource } from "./parse";
+export { configurationOf, parseSource, resolveSource, withCatalogue } from "./parse";
 export { hostsWith, otherControllers, presentHosts, shortName } from "./hosts";
 export { cloudOf, loadCloud, loadSecretInputs, loadSource, loadStackSecrets } from "./load";
 export { ownOptions } from "./namespace";

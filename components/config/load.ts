@@ -1,3 +1,4 @@
+import type { Catalogue } from "./catalogue";
 import type { Cloud, CloudOptions, Names, SecretInputs, StackSecrets } from "./cloud";
 import { ConfigError, formatPath, type Mistake, setSecret, setSeed } from "./errors";
 import { ownOptions } from "./namespace";
@@ -9,12 +10,12 @@ import {
   refuseMissingPasswords,
   withoutSecretOptions,
 } from "./secret-options";
-import { type Source, withFiles } from "./source";
+import { type Source, withExtensions, withFiles } from "./source";
 import { decoded, respell } from "./spelling";
 import { emptyFile, readStackFile } from "./stack-file";
 import { isMap, Literal, type Options, pathsOf, valueAt } from "./tree";
-import { NAMESPACE, ROOT } from "../core/paths";
-import { sdk } from "../core/sdk";
+import { NAMESPACE, ROOT } from "../util/paths";
+import { sdk } from "../util/sdk";
 import { reportArguments } from "./arguments";
 
 /** The program's configuration, as Pulumi passes it. */
@@ -30,15 +31,16 @@ const warned = new Set<string>();
  *
  * @throws ConfigError listing every mistake; that of a missing password only where this is no preview.
  */
-export function loadCloud(args?: CloudOptions): Cloud {
-  return cloudOf(loadSource(args));
+export function loadCloud(builtIn: Catalogue, args?: CloudOptions): Cloud {
+  return cloudOf(loadSource(builtIn, args));
 }
 
 /** The same for what `loadSource` has read. */
 export function cloudOf(source: Source): Cloud {
   const names = currentNames();
   const { cloud, warnings } = resolveSource(source, names);
-  if (!sdk().runtime.isDryRun()) refuseMissingPasswords(names, cloud, loadStackSecrets().secrets);
+  if (!sdk().runtime.isDryRun())
+    refuseMissingPasswords(names, cloud, loadStackSecrets(cloud.catalogue).secrets);
   for (const warning of warnings.filter((each) => !warned.has(each))) {
     warned.add(warning);
     void sdk().log.warn(warning);
@@ -47,26 +49,30 @@ export function cloudOf(source: Source): Cloud {
 }
 
 /** The options as they were given: by the program's arguments, or else by the stack file. Secrets are in it, in clear text. */
-export function loadSource(args?: CloudOptions): Source {
+export function loadSource(builtIn: Catalogue, args?: CloudOptions): Source {
   inCode = args !== undefined;
   const names = currentNames();
-  const passed = passedOptions();
-  if (args) checkArguments(names, args, respell(passed).options);
+  const passed = passedOptions(builtIn);
+  if (args) checkArguments(names, args, respell(builtIn, passed).options);
   reportArguments(args);
-  const warnings = checkStackFile(names, passed);
+  const warnings = checkStackFile(builtIn, names, passed);
   // Pulumi decrypts before it hands over, so only this tells an encrypted value from one in clear text.
   checkEncryption(
     names,
-    passedOptions((text, key) => (isStoredAsSecret(key) ? { secure: "" } : decoded(text))),
+    passedOptions(builtIn, (text, key) => (isStoredAsSecret(key) ? { secure: "" } : decoded(text))),
   );
-  const source = withFiles(args ? { ...args, ...loadStackSecrets() } : passed, ROOT);
+  const source = withFiles(
+    builtIn,
+    args ? { ...args, ...loadStackSecrets(builtIn) } : passed,
+    ROOT,
+  );
   return { ...source, warnings: [...warnings, ...(source.warnings ?? [])] };
 }
 
 /** The secret options in clear text, for the guards that log in to hosts. */
-export function loadStackSecrets(): StackSecrets {
-  const secrets = Object.entries(passedOptions()).filter(([name]) => isSecretOption(name));
-  return respell(Object.fromEntries(secrets)).options;
+export function loadStackSecrets(catalogue: Catalogue): StackSecrets {
+  const secrets = Object.entries(passedOptions(catalogue)).filter(([name]) => isSecretOption(name));
+  return respell(catalogue, Object.fromEntries(secrets)).options;
 }
 
 /**
@@ -74,9 +80,9 @@ export function loadStackSecrets(): StackSecrets {
  *
  * @throws ConfigError where there is no seed, unless this is a preview.
  */
-export function loadSecretInputs(): SecretInputs {
+export function loadSecretInputs(catalogue: Catalogue): SecretInputs {
   const names = currentNames();
-  const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey } = loadStackSecrets();
+  const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey } = loadStackSecrets(catalogue);
   if (seed === undefined && !sdk().runtime.isDryRun()) {
     throw new ConfigError(names, [
       {
@@ -104,11 +110,15 @@ function currentNames(): Names {
 }
 
 /** Not by `pulumi.Config`, which cannot list its keys: a misspelt option would go unseen. */
-function passedOptions(read: (text: string, key: string) => unknown = decoded): Options {
+function passedOptions(
+  catalogue: Catalogue,
+  read: (text: string, key: string) => unknown = decoded,
+): Options {
   const all = Object.entries(sdk().runtime.allConfig()).map(
     ([key, text]) => [key, read(text, key)] as const,
   );
   return ownOptions(Object.fromEntries(all), currentNames(), {
+    catalogue,
     project: sdk().getProject(),
     inCode,
   });
@@ -119,11 +129,12 @@ function passedOptions(read: (text: string, key: string) => unknown = decoded): 
  *
  * @returns Warnings.
  */
-function checkStackFile(names: Names, passed: Options): readonly Mistake[] {
-  const file = readStackFile(ROOT, names, inCode);
+function checkStackFile(builtIn: Catalogue, names: Names, passed: Options): readonly Mistake[] {
+  const file = readStackFile(builtIn, ROOT, names, inCode);
   // Pulumi doesn't report a --config-file, but its options then differ from this file's.
   if (!file || !isPartOf(withoutSecretOptions(file.options), passed)) return [];
-  const { mistakes, warnings } = respell(file.options);
+  const { catalogue } = withExtensions(builtIn, file.options, ROOT);
+  const { mistakes, warnings } = respell(catalogue, file.options);
   mistakes.unshift(...file.strays);
   if (mistakes.length > 0) throw new ConfigError(names, mistakes);
   if (!inCode && Object.keys(withoutSecretOptions(passed)).length === 0)

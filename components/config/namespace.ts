@@ -1,8 +1,9 @@
+import type { Catalogue } from "./catalogue";
 import type { Names } from "./cloud";
 import { ConfigError, didYouMean, type Mistake } from "./errors";
 import { configSchema } from "./schema";
 import type { Options } from "./tree";
-import { NAMESPACE } from "../core/paths";
+import { NAMESPACE } from "../util/paths";
 
 /** Which keys of a stack's configuration are options of the cloud. */
 
@@ -10,16 +11,15 @@ import { NAMESPACE } from "../core/paths";
 const PROVIDER = "openstack";
 
 export interface Site {
+  readonly catalogue: Catalogue;
   /** The name in Pulumi.yaml. Pulumi puts a key without a namespace into this one. */
   readonly project: string;
   /** The program passes the options as arguments. All keys of its project are then its own. */
   readonly inCode?: boolean;
 }
 
-const CHECKOUT: Site = { project: NAMESPACE };
-
-export function isOptionName(name: string): boolean {
-  return Object.hasOwn(configSchema.shape, name);
+export function isOptionName({ catalogue }: Site, name: string): boolean {
+  return Object.hasOwn(configSchema(catalogue).shape, name);
 }
 
 /** `NAMESPACE:config:NAME` is Pulumi's older form. */
@@ -31,7 +31,7 @@ function split(key: string, site: Site): { namespace: string; name: string } {
 /** The option that a key sets. Undefined if the key belongs to a provider or to the site's program. */
 export function optionOf(key: string, site: Site): string | undefined {
   const { namespace, name } = split(key, site);
-  const isBare = namespace === site.project && !site.inCode && isOptionName(name);
+  const isBare = namespace === site.project && !site.inCode && isOptionName(site, name);
   return namespace === NAMESPACE || isBare ? name : undefined;
 }
 
@@ -40,7 +40,7 @@ export function optionOf(key: string, site: Site): string | undefined {
  *
  * @throws ConfigError for an option that is set twice, or whose namespace is misspelt: it would have no effect.
  */
-export function ownOptions(all: Options, names: Names, site = CHECKOUT): Record<string, unknown> {
+export function ownOptions(all: Options, names: Names, site: Site): Record<string, unknown> {
   const keys = new Map<string, string>();
   const mistakes: Mistake[] = [];
   for (const key of Object.keys(all)) {

@@ -1,5 +1,15 @@
 import type { z } from "zod";
-import type { Bmc, Cloud, HostConfig, Names, Network, NetworkName, TlsOptions } from "./cloud";
+import type { Catalogue } from "./catalogue";
+import type {
+  Bmc,
+  Cloud,
+  Configuration,
+  HostConfig,
+  Names,
+  Network,
+  NetworkName,
+  TlsOptions,
+} from "./cloud";
 import { ConfigError, lineOf } from "./errors";
 import { explain } from "./explain";
 import { withLabDefaults } from "./lab-defaults";
@@ -53,6 +63,7 @@ export interface Resolved {
  */
 export function resolveSource(
   {
+    catalogue,
     raw: given,
     file,
     firstValues = {},
@@ -77,19 +88,19 @@ export function resolveSource(
   }
   const { current, former, issues } = splitFormer(withDefaults(given, firstValues));
   const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
-  const result = configSchema.safeParse(raw, { reportInput: true });
+  const result = configSchema(catalogue).safeParse(raw, { reportInput: true });
   issues.unshift(...(result.error?.issues ?? []));
-  const rules = checkSemantics({ ...soundParts(raw), former, texts });
+  const rules = checkSemantics({ ...soundParts(catalogue, raw), catalogue, former, texts });
   const mistakes = [
     ...earlier,
-    ...(issues.length > 0 ? explain(issues, acceptedSchema()) : []),
+    ...(issues.length > 0 ? explain(issues, acceptedSchema(catalogue)) : []),
     ...rules.mistakes,
   ];
   if (!result.success || mistakes.length > 0) {
     throw new ConfigError(names, mistakes, file);
   }
   return {
-    cloud: deepFreeze(complete(result.data, former, texts, names)),
+    cloud: withCatalogue(complete(result.data, former, texts, names), catalogue),
     warnings: [...warnings, ...formerWarnings(given), ...rules.warnings].map((each) =>
       lineOf(each, names, file),
     ),
@@ -101,11 +112,23 @@ export function parseSource(source: Source, names: Names): Cloud {
   return resolveSource(source, names).cloud;
 }
 
+/** The catalogue is left as it is: its schemas keep what they have worked out. */
+export function withCatalogue(configuration: Configuration, catalogue: Catalogue): Cloud {
+  return Object.freeze({ ...deepFreeze(configuration), catalogue });
+}
+
+export function configurationOf({ catalogue: _catalogue, ...configuration }: Cloud): Configuration {
+  return Object.freeze(configuration);
+}
+
 /** What is sound in form, so that the rules can be checked although something else is not. */
-function soundParts(raw: unknown): Omit<Candidate, "former" | "texts"> {
+function soundParts(
+  catalogue: Catalogue,
+  raw: unknown,
+): Omit<Candidate, "catalogue" | "former" | "texts"> {
   const given: Record<string, unknown> = isMap(raw) ? raw : {};
   const settings: Record<string, unknown> = {};
-  for (const [name, schema] of Object.entries(configSchema.shape)) {
+  for (const [name, schema] of Object.entries(configSchema(catalogue).shape)) {
     if (name !== "hosts") {
       settings[name] = soundValue(schema, given[name]);
     }
@@ -159,7 +182,7 @@ function complete(
   former: Former,
   texts: Readonly<Record<string, string>>,
   names: Names,
-): Cloud {
+): Configuration {
   const shape = shapeOf(settings, settings.hosts)!;
   const { layout, physicalNetworks } = shape;
   const networks = byNetwork((name) =>

@@ -1,4 +1,4 @@
-import type { Cloud } from "./cloud";
+import type { Cloud, Configuration } from "./cloud";
 import { chooseAmong } from "./errors";
 import {
   EXTERNAL,
@@ -38,7 +38,7 @@ export function tenantRanges(cloud: Cloud): string[] {
 }
 
 /** The name of the first network with floating IPs. */
-export function floatingNetwork(cloud: Cloud): string | undefined {
+export function floatingNetwork(cloud: Configuration): string | undefined {
   return hasExternal(cloud)
     ? EXTERNAL
     : cloud.providerNetworks.find(({ external }) => external)?.name;

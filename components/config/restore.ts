@@ -14,3 +14,6 @@ export function restoreOf({
   );
   return applies ? restore : undefined;
 }
+
+export const tagOf = ({ id, rebuild }: { id: string; rebuild: number }): string =>
+  `restore-${id.slice(0, 8)}-${rebuild}`;

@@ -1,3 +1,4 @@
+import type { Catalogue } from "./catalogue";
 import { parseAddress } from "./network";
 import type { HostSettings, Settings } from "./schema";
 import type { Former } from "./former";
@@ -7,6 +8,7 @@ import type { Shape } from "./layout";
  * What rules are checked on: only what the schema found sound, so that one mistake is not reported twice.
  */
 export interface Candidate {
+  readonly catalogue: Catalogue;
   /** Top-level options without a mistake of form; `hosts` is apart. */
   readonly settings: Partial<Omit<Settings, "hosts">>;
   readonly former: Former;

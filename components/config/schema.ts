@@ -1,7 +1,8 @@
 import { z } from "zod";
+import { once } from "../util/once";
 import { content } from "./content";
 import { inTheLab } from "./lab-defaults";
-import { optionalServices, SERVICE_OPTIONS, serviceBlocks } from "./catalogue";
+import { type Catalogue, optionalServices, serviceBlocks, siteBlocks } from "./catalogue";
 import { FORMER_OPTIONS } from "./former";
 import { controllerSize } from "./controller-size";
 import {
@@ -549,154 +550,184 @@ const configValue = z.union([z.string(), z.number(), z.boolean()]);
 /** Shortest seed taken: 32 characters of base64 are 192 bits. */
 export const minimumSeedLength = 32;
 
-export const configSchema = z.strictObject({
-  release: releaseName
-    .describe(
-      `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. If it is left out, a new cloud gets ${NEWEST_RELEASE} and keeps it. Default ${DEBIANS_RELEASE} in older clouds.`,
-    )
-    .default(DEBIANS_RELEASE),
-  finalRelease: releaseName
-    .describe("Declares the upgrade to this release final, which ends the way back. Default: none.")
-    .optional(),
-  region: text(
-    /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,62})$/,
-    "is not a valid region name",
-    "use letters, digits, dots, hyphens and underscores, 63 at most",
-  )
-    .describe("Region that the endpoints are registered in. Default RegionOne.")
-    .default("RegionOne"),
-  backend: z
-    .enum(["lab", "libvirt", "inventory"])
-    .describe(
-      "Where the hosts come from: `lab` creates containers on this machine, `libvirt` creates virtual machines, `inventory` uses bare metal. Default lab.",
-    )
-    .default("lab"),
-  highAvailability: flag(true).describe(
-    "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
-  ),
-  timeFactor: integer(1, 100, 1).describe(
-    "For slow hosts, such as emulated ones: steps, starts and requests may take so many times as long, and checks for hung services run less often. It also stretches instanceHa.silentSeconds, but Pacemaker and Galera notice a dead controller as soon as without it. Default 1.",
-  ),
-  networks: z
-    .strictObject({
-      management: network.describe("APIs, database, message bus, cluster traffic."),
-      tunnel: network
-        .describe("Traffic between servers (VMs) on different hosts. Default: management.")
-        .optional(),
-      storage: network
-        .describe("Traffic to Ceph and other storage. Default: management.")
-        .optional(),
-      external: network
-        .describe(
-          "Floating addresses, on the port `provider` of the network hosts. Default: only those of providerNetworks.",
-        )
-        .optional(),
-      api: network.describe("For the public VIP, if it is on no other network.").optional(),
-      replication: network.describe("Traffic between Ceph's OSDs. Default: storage.").optional(),
-    })
-    .meta({
-      description:
-        "The hosts' networks. A host needs those of its roles. Two with the same cidr are one network.",
-      examples: [{ management: { cidr: "10.77.0.0/24" } }],
-    }),
-  vips: z
-    .strictObject({
-      internal: address.describe("Address of the APIs on the management network."),
-      public: address.meta({
-        description: "Address of the APIs for users, on any of the networks.",
-        examples: ["10.77.3.10"],
-      }),
-    })
-    .meta({
-      description: "Addresses that move to a healthy controller.",
-      examples: [{ internal: "10.77.0.10", public: "10.77.3.10" }],
-    }),
-  tls: z
-    .strictObject({
-      certificate: pemFile(
-        "PEM file with the public VIP's certificate and its intermediates, relative to the project's folder.",
-      ),
-      authority: pemFile(
-        "PEM file with the CA's certificate, if clients do not trust that CA yet.",
-      ).optional(),
-      name: dnsName
-        .meta({
-          description:
-            "DNS name of the public VIP, which the certificate must contain. Default: the VIP's address.",
-          examples: ["cloud.example.org"],
-        })
-        .optional(),
-      acme: acme.optional(),
-    })
-    .meta({
-      description: "TLS for the public APIs, terminated by HAProxy. Default: plain HTTP.",
-      examples: [{ certificate: "tls/production.pem", name: "cloud.example.org" }],
-    })
-    .optional(),
-  hosts: z.array(host).meta({
+const extensions = z
+  .array(text(/^[^\0]+$/, "is not the path of a module", "write one such as ./site/audit.ts"))
+  .meta({
     description:
-      "The hosts: an odd number of controllers, at least three for high availability, and others with further roles.",
-    examples: [[{ name: "ctl1", roles: ["controller"], id: 11 }]],
-  }),
-  lab: lab.prefault({}),
-  inventory: inventory.prefault({}),
-  libvirt: libvirt.prefault({}),
-  ...serviceBlocks,
-  controllerSize: controllerSize.optional(),
-  workers: workers.prefault({}),
-  batches: batches.prefault({}),
-  timeouts: timeouts.prefault({}),
-  firewall: firewall.prefault({}),
-  security: security.prefault({}),
-  services: z
-    .array(z.enum(optionalServices))
-    .describe(
-      `Optional services: ${optionalServices.map((name) => `${name} (${SERVICE_OPTIONS[name].optional})`).join(", ")}.`,
+      "Modules with the site's own steps, services and rules: paths from the project's folder, or names of packages. Default none.",
+    examples: [["./site/audit.ts"]],
+  });
+
+/** Without an extension that has options, `site` stays out of the configuration. */
+function site(catalogue: Catalogue): z.ZodOptional<z.ZodRecord<z.ZodString, z.ZodUnknown>> {
+  const blocks = siteBlocks(catalogue);
+  const description = "The options of the `extensions`, by the names that these give them.";
+  const schema =
+    Object.keys(blocks).length > 0
+      ? z.strictObject(blocks).describe(description).prefault({})
+      : z.record(z.string(), z.unknown()).describe(description).optional();
+  return schema as never;
+}
+
+const schemaOf = (catalogue: Catalogue) =>
+  z.strictObject({
+    release: releaseName
+      .describe(
+        `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. If it is left out, a new cloud gets ${NEWEST_RELEASE} and keeps it. Default ${DEBIANS_RELEASE} in older clouds.`,
+      )
+      .default(DEBIANS_RELEASE),
+    finalRelease: releaseName
+      .describe(
+        "Declares the upgrade to this release final, which ends the way back. Default: none.",
+      )
+      .optional(),
+    region: text(
+      /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,62})$/,
+      "is not a valid region name",
+      "use letters, digits, dots, hyphens and underscores, 63 at most",
     )
-    .default([]),
-  config: z
-    .record(z.string(), z.record(z.string(), z.record(z.string(), configValue)))
-    .describe(
-      "Any option of OpenStack, MariaDB or Ceph, such as {nova.conf: {libvirt: {cpu_mode: custom}}}. It overrides what the deployment sets.",
-    )
-    .default({}),
-  content: content.prefault({}),
-  secretVersions: z
-    .record(z.string(), integer(1, 1000000).describe("Number of the secret's current version."))
-    .describe("Version of a derived secret, by name; add 1 to rotate it. Default 1 for each.")
-    .default({}),
-  seed: z
-    .string()
-    .min(minimumSeedLength)
-    .describe("The secret that all passwords and keys are derived from.")
-    .optional(),
-  nextSeed: z
-    .string()
-    .min(minimumSeedLength)
-    .describe("The seed that `./cloud secret rotate --all` moves the cloud to.")
-    .optional(),
-  sshPrivateKey: privateKey(
-    "The key that hosts are reached with. Default: one derived from the seed.",
-  ).optional(),
-  tlsPrivateKey: privateKey(
-    "The key of `tls.certificate`. Default: one derived from the seed.",
-  ).optional(),
-  secrets: z
-    .record(z.string(), z.string())
-    .describe("Passwords to use instead of the derived ones, by name.")
-    .default({}),
-});
+      .describe("Region that the endpoints are registered in. Default RegionOne.")
+      .default("RegionOne"),
+    backend: z
+      .enum(["lab", "libvirt", "inventory"])
+      .describe(
+        "Where the hosts come from: `lab` creates containers on this machine, `libvirt` creates virtual machines, `inventory` uses bare metal. Default lab.",
+      )
+      .default("lab"),
+    highAvailability: flag(true).describe(
+      "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
+    ),
+    timeFactor: integer(1, 100, 1).describe(
+      "For slow hosts, such as emulated ones: steps, starts and requests may take so many times as long, and checks for hung services run less often. It also stretches instanceHa.silentSeconds, but Pacemaker and Galera notice a dead controller as soon as without it. Default 1.",
+    ),
+    networks: z
+      .strictObject({
+        management: network.describe("APIs, database, message bus, cluster traffic."),
+        tunnel: network
+          .describe("Traffic between servers (VMs) on different hosts. Default: management.")
+          .optional(),
+        storage: network
+          .describe("Traffic to Ceph and other storage. Default: management.")
+          .optional(),
+        external: network
+          .describe(
+            "Floating addresses, on the port `provider` of the network hosts. Default: only those of providerNetworks.",
+          )
+          .optional(),
+        api: network.describe("For the public VIP, if it is on no other network.").optional(),
+        replication: network.describe("Traffic between Ceph's OSDs. Default: storage.").optional(),
+      })
+      .meta({
+        description:
+          "The hosts' networks. A host needs those of its roles. Two with the same cidr are one network.",
+        examples: [{ management: { cidr: "10.77.0.0/24" } }],
+      }),
+    vips: z
+      .strictObject({
+        internal: address.describe("Address of the APIs on the management network."),
+        public: address.meta({
+          description: "Address of the APIs for users, on any of the networks.",
+          examples: ["10.77.3.10"],
+        }),
+      })
+      .meta({
+        description: "Addresses that move to a healthy controller.",
+        examples: [{ internal: "10.77.0.10", public: "10.77.3.10" }],
+      }),
+    tls: z
+      .strictObject({
+        certificate: pemFile(
+          "PEM file with the public VIP's certificate and its intermediates, relative to the project's folder.",
+        ),
+        authority: pemFile(
+          "PEM file with the CA's certificate, if clients do not trust that CA yet.",
+        ).optional(),
+        name: dnsName
+          .meta({
+            description:
+              "DNS name of the public VIP, which the certificate must contain. Default: the VIP's address.",
+            examples: ["cloud.example.org"],
+          })
+          .optional(),
+        acme: acme.optional(),
+      })
+      .meta({
+        description: "TLS for the public APIs, terminated by HAProxy. Default: plain HTTP.",
+        examples: [{ certificate: "tls/production.pem", name: "cloud.example.org" }],
+      })
+      .optional(),
+    hosts: z.array(host).meta({
+      description:
+        "The hosts: an odd number of controllers, at least three for high availability, and others with further roles.",
+      examples: [[{ name: "ctl1", roles: ["controller"], id: 11 }]],
+    }),
+    lab: lab.prefault({}),
+    inventory: inventory.prefault({}),
+    libvirt: libvirt.prefault({}),
+    ...serviceBlocks(catalogue),
+    controllerSize: controllerSize.optional(),
+    workers: workers.prefault({}),
+    batches: batches.prefault({}),
+    timeouts: timeouts.prefault({}),
+    firewall: firewall.prefault({}),
+    security: security.prefault({}),
+    services: z
+      .array(z.enum(optionalServices(catalogue)))
+      .describe(
+        `Optional services: ${optionalServices(catalogue)
+          .map((name) => `${name} (${catalogue.options[name]!.optional!})`)
+          .join(", ")}.`,
+      )
+      .default([]),
+    extensions: extensions.optional(),
+    site: site(catalogue),
+    config: z
+      .record(z.string(), z.record(z.string(), z.record(z.string(), configValue)))
+      .describe(
+        "Any option of OpenStack, MariaDB or Ceph, such as {nova.conf: {libvirt: {cpu_mode: custom}}}. It overrides what the deployment sets.",
+      )
+      .default({}),
+    content: content.prefault({}),
+    secretVersions: z
+      .record(z.string(), integer(1, 1000000).describe("Number of the secret's current version."))
+      .describe("Version of a derived secret, by name; add 1 to rotate it. Default 1 for each.")
+      .default({}),
+    seed: z
+      .string()
+      .min(minimumSeedLength)
+      .describe("The secret that all passwords and keys are derived from.")
+      .optional(),
+    nextSeed: z
+      .string()
+      .min(minimumSeedLength)
+      .describe("The seed that `./cloud secret rotate --all` moves the cloud to.")
+      .optional(),
+    sshPrivateKey: privateKey(
+      "The key that hosts are reached with. Default: one derived from the seed.",
+    ).optional(),
+    tlsPrivateKey: privateKey(
+      "The key of `tls.certificate`. Default: one derived from the seed.",
+    ).optional(),
+    secrets: z
+      .record(z.string(), z.string())
+      .describe("Passwords to use instead of the derived ones, by name.")
+      .default({}),
+  });
+
+export type ConfigSchema = ReturnType<typeof schemaOf>;
+
+export const configSchema = once(schemaOf);
 
 /** The host entry by itself, so that one bad host does not hide mistakes in the others. */
 export const hostSchema = host;
 
 /** The configuration with its defaults filled in, before any rule was checked. */
-export type Settings = z.output<typeof configSchema>;
+export type Settings = z.output<ConfigSchema>;
 export type HostSettings = z.output<typeof host>;
 
 /** The schema as JSON Schema (2020-12), of what a person writes. */
-export function jsonSchema(): JsonSchema {
-  const schema = z.toJSONSchema(configSchema, { io: "input" }) as JsonSchema;
+export function jsonSchema(catalogue: Catalogue): JsonSchema {
+  const schema = z.toJSONSchema(configSchema(catalogue), { io: "input" }) as JsonSchema;
   for (const [block, { properties = {} }] of Object.entries(schema.properties ?? {})) {
     for (const [name, option] of Object.entries(properties)) {
       Object.assign(option, {
@@ -708,14 +739,10 @@ export function jsonSchema(): JsonSchema {
 }
 
 /** The same with the former options, which are marked as deprecated. */
-export function acceptedSchema(): JsonSchema {
-  return (accepted ??= withFormerOptions());
-}
+export const acceptedSchema = once(withFormerOptions);
 
-let accepted: JsonSchema | undefined;
-
-function withFormerOptions(): JsonSchema {
-  const schema = jsonSchema();
+function withFormerOptions(catalogue: Catalogue): JsonSchema {
+  const schema = jsonSchema(catalogue);
   for (const { path, advice, schema: former } of FORMER_OPTIONS) {
     const [block = "", name = ""] = path;
     const option = z.toJSONSchema(former, { io: "input" });

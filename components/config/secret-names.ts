@@ -1,7 +1,6 @@
-import { SERVICE_OPTIONS } from "./catalogue";
-import type { SecretEntry, ServiceOptions } from "./service-options";
-
-export { optionalServices } from "./catalogue";
+import { once } from "../util/once";
+import type { Catalogue } from "./catalogue";
+import type { SecretEntry } from "./service-options";
 
 /**
  * Every secret there is, as data: add one to a service's options.ts and it can be asked for, rotated and overridden.
@@ -44,10 +43,13 @@ const OF_HOSTS: Readonly<Record<string, SecretEntry>> = {
 /** While a cloud moves to a new seed, a name with this prefix is the secret from the seed that is not in use. */
 export const OTHER = "other-";
 
-export const secretCatalogue: Readonly<Record<string, SecretEntry>> = Object.fromEntries(
-  [OF_HOSTS, ...Object.values<ServiceOptions>(SERVICE_OPTIONS).map(({ secrets = {} }) => secrets)]
-    .flatMap((secrets) => Object.entries(secrets))
-    .sort(([a], [b]) => (a < b ? -1 : 1)),
+/** By name, sorted. */
+export const secretsOf = once(({ options }: Catalogue): Readonly<Record<string, SecretEntry>> =>
+  Object.fromEntries(
+    [OF_HOSTS, ...Object.values(options).map(({ secrets = {} }) => secrets)]
+      .flatMap((secrets) => Object.entries(secrets))
+      .sort(([a], [b]) => (a < b ? -1 : 1)),
+  ),
 );
 
 /**
@@ -56,11 +58,12 @@ export const secretCatalogue: Readonly<Record<string, SecretEntry>> = Object.fro
  * @param hosts A set or map of their names.
  */
 export function findSecret(
+  catalogue: Catalogue,
   name: string,
   hosts: { has(host: string): boolean },
 ): SecretEntry | undefined {
-  if (name.startsWith(OTHER)) return findSecret(name.slice(OTHER.length), hosts);
-  return Object.entries(secretCatalogue).find(([entryName, { per }]) => {
+  if (name.startsWith(OTHER)) return findSecret(catalogue, name.slice(OTHER.length), hosts);
+  return Object.entries(secretsOf(catalogue)).find(([entryName, { per }]) => {
     if (per === undefined) {
       return name === entryName;
     }
@@ -71,8 +74,8 @@ export function findSecret(
 }
 
 /** The names that `secretVersions` can rotate in a cloud of these hosts. Fernet repositories rotate by a count of their own. */
-export function rotatableNames(hosts: readonly string[]): string[] {
-  return Object.entries(secretCatalogue)
+export function rotatableNames(catalogue: Catalogue, hosts: readonly string[]): string[] {
+  return Object.entries(secretsOf(catalogue))
     .filter(
       ([, { fixed, formOf, given, kind, of }]) =>
         !fixed && !given && (of ?? formOf) === undefined && kind !== "certificate",
@@ -87,8 +90,8 @@ export function rotatableNames(hosts: readonly string[]): string[] {
 }
 
 /** The names that `secrets` can set by hand: the passwords. */
-export function overridableNames(hosts: readonly string[]): string[] {
-  return Object.entries(secretCatalogue)
+export function overridableNames(catalogue: Catalogue, hosts: readonly string[]): string[] {
+  return Object.entries(secretsOf(catalogue))
     .filter(([, { given, kind }]) => kind === "password" && !given)
     .flatMap(([name, { per }]) => (per ? hosts.map((host) => `${name}-${host}`) : [name]));
 }

@@ -1,6 +1,7 @@
 import { checkAddresses, checkNetworks } from "./addresses";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
+import { checkSite } from "./extensions";
 import { checkFencing } from "./fencing";
 import { checkImages } from "./images";
 import { checkInventory } from "./inventory";
@@ -54,6 +55,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkSecurity(candidate, report, warn);
   checkLogin(candidate, report, warn);
   checkOperations(candidate, report, warn);
+  checkSite(candidate, report);
   checkSecrets(candidate, report);
   checkFormer(candidate, report);
   return { mistakes, warnings };
@@ -333,7 +335,7 @@ function checkPasswordHashes({ settings: { backend, keystone } }: Candidate, rep
   }
 }
 
-function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report): void {
+function checkSecrets({ catalogue, settings, marks, allHosts }: Candidate, report: Report): void {
   const { nextSeed, seed, secrets = {}, secretVersions = {} } = settings;
   for (const [name, value] of Object.entries({ seed, nextSeed })) {
     if (value === undefined || new Set(value).size >= 12) continue;
@@ -347,8 +349,8 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
   // Also of hosts that have a mistake.
   const names = marks.flatMap(({ name }) => name ?? []);
   const hostNames = new Set(names);
-  const given = givenSecrets(settings);
-  const rotatable = [...rotatableNames(names), ...given];
+  const given = givenSecrets({ ...settings, catalogue });
+  const rotatable = [...rotatableNames(catalogue, names), ...given];
   for (const name of Object.keys(secretVersions).sort()) {
     if (`secretVersions.${name}` in FORMER) continue;
     if (name === "keystone-fernet") {
@@ -357,7 +359,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
         "Fernet keys have their own option",
         "set keystone.fernet.version",
       );
-    } else if (findSecret(name, hostNames)?.fixed) {
+    } else if (findSecret(catalogue, name, hostNames)?.fixed) {
       report(
         `secretVersions.${name}`,
         "this key can't be rotated alone",
@@ -379,7 +381,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
   const holders = new Map<string, string>();
   for (const [name, value] of Object.entries(secrets).sort(([a], [b]) => (a < b ? -1 : 1))) {
     // It may be set before the option that needs it.
-    if (given.includes(name) || findSecret(name, hostNames)?.given) {
+    if (given.includes(name) || findSecret(catalogue, name, hostNames)?.given) {
       const flaw = flawOf(name, value);
       if (flaw) report(`secrets.${name}`, ...flaw);
       continue;
@@ -394,7 +396,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
       continue;
     }
     holders.set(value, name);
-    const known = findSecret(name, hostNames);
+    const known = findSecret(catalogue, name, hostNames);
     if (known && known.kind !== "password") {
       report(
         `secrets.${name}`,
@@ -405,7 +407,7 @@ function checkSecrets({ settings, marks, allHosts }: Candidate, report: Report):
       report(
         `secrets.${name}`,
         "there is no such password",
-        chooseAmong(name, [...overridableNames(names), ...given]),
+        chooseAmong(name, [...overridableNames(catalogue, names), ...given]),
       );
     } else if (settings.backend === "inventory" && isGiven(name)) {
       // ipmitool reads it from a file, and IPMI 2.0 knows 20 bytes.

@@ -7,6 +7,8 @@ import type { z } from "zod";
 export interface ServiceOptions {
   /** What it is for, if a cloud has it only when `services` names it. */
   readonly optional?: string;
+  /** The extension that has it. */
+  readonly module?: string;
   /** It keeps its data in pools that the program creates. */
   readonly needsOwnCeph?: true;
   /** Its blocks of the stack file, by name. */

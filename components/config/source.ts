@@ -1,7 +1,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
+import type { Catalogue, Extended } from "./catalogue";
 import type { Mistake } from "./errors";
 import type { FirstValues } from "./first-values";
+import { configSchema } from "./schema";
 import { respell } from "./spelling";
 import { isMap, type Options } from "./tree";
 import { parseYaml, readText, Unreadable } from "./yaml";
@@ -10,6 +12,8 @@ const NAME_ONE = "set the path of a YAML file with the hosts, from the project's
 
 /** A stack's options, with those of the YAML file that it names for its hosts. */
 export interface Source {
+  /** With the stack's extensions. */
+  readonly catalogue: Catalogue;
   readonly raw: Readonly<Record<string, unknown>>;
   /** Where `hosts` and the options of `inventory` are written, if not in the stack's file. */
   readonly file?: string;
@@ -19,7 +23,7 @@ export interface Source {
   readonly firstValues?: FirstValues;
   readonly mistakes: readonly Mistake[];
   readonly warnings?: readonly Mistake[];
-  /** The file with the hosts can't be read, so there is no use in checking the rest. */
+  /** An extension or the file with the hosts can't be read, so there is no use in checking the rest. */
   readonly unreadable?: true;
 }
 
@@ -29,17 +33,33 @@ export interface Source {
  * @param folder The project's: paths are from there.
  * @param edited Stands in for the content of `inventory.file`, to check a change before it is written.
  */
-export function withFiles(raw: Options, folder = process.cwd(), edited?: unknown): Source {
-  const own = respell(raw);
+export function withFiles(
+  builtIn: Catalogue,
+  raw: Options,
+  folder = process.cwd(),
+  edited?: unknown,
+): Source {
+  const { catalogue, mistakes } = withExtensions(builtIn, raw, folder);
+  const own = respell(catalogue, raw);
+  if (mistakes.length > 0) return { catalogue, raw: own.options, mistakes, unreadable: true };
   const source = withInventoryFile(own.options, folder, edited);
-  const all = respell(source.raw);
+  const all = respell(catalogue, source.raw);
   return {
     ...source,
+    catalogue,
     raw: all.options,
     texts: namedFiles(all.options, folder),
     mistakes: [...own.mistakes, ...source.mistakes, ...all.mistakes],
     warnings: [...own.warnings, ...all.warnings],
   };
+}
+
+/** The catalogue that these options are meant for. */
+export function withExtensions(builtIn: Catalogue, raw: Options, folder: string): Extended {
+  const given = respell(builtIn, { extensions: raw.extensions }).options.extensions;
+  // Its form is the schema's to judge.
+  const modules = configSchema(builtIn).shape.extensions.safeParse(given).data ?? [];
+  return builtIn.extended(modules, folder);
 }
 
 /** What cannot be read is named by the rules, as missing. */
@@ -86,12 +106,12 @@ function withInventoryFile(
   raw: Readonly<Record<string, unknown>>,
   folder: string,
   edited?: unknown,
-): Source {
+): Omit<Source, "catalogue"> {
   const { inventory } = raw;
   const file = raw.backend === "inventory" && isMap(inventory) ? inventory.file : undefined;
   // Its form is the schema's to judge.
   if (typeof file !== "string" || !/\.ya?ml$/.test(file)) return { raw, mistakes: [] };
-  const refused = (what: string, fix: string): Source => ({
+  const refused = (what: string, fix: string): Omit<Source, "catalogue"> => ({
     raw,
     unreadable: true,
     mistakes: [{ path: "inventory.file", what: `${file} ${what}`, fix }],

@@ -1,3 +1,4 @@
+import type { Catalogue } from "./catalogue";
 import { formatPath, type Mistake } from "./errors";
 import { shortName } from "./hosts";
 import { acceptedSchema, isSecretOption, type JsonSchema, schemaAt } from "./schema";
@@ -15,22 +16,22 @@ export interface Notes {
   readonly warnings: Mistake[];
 }
 
-export function respell(options: Options): Notes & { options: Options } {
+export function respell(catalogue: Catalogue, options: Options): Notes & { options: Options } {
   const notes: Notes = { mistakes: [], warnings: [] };
-  return { ...notes, options: respellAt([], options, notes) as Options };
+  return { ...notes, options: respellAt(catalogue, [], options, notes) as Options };
 }
 
 /** The value of one option. */
-export function respellAt(path: Path, given: unknown, notes: Notes): unknown {
-  const schema = schemaAt(acceptedSchema(), path);
+export function respellAt(catalogue: Catalogue, path: Path, given: unknown, notes: Notes): unknown {
+  const schema = schemaAt(acceptedSchema(catalogue), path);
   if (!schema) return given;
   const decodes = path.length === 1 && (schema.type === "object" || schema.type === "array");
   const value = decodes ? decoded(given) : given;
-  if (schema.type === "object" && isMap(value)) return respellMap(path, value, notes);
+  if (schema.type === "object" && isMap(value)) return respellMap(catalogue, path, value, notes);
   if (isSecretOption(String(path[0]))) return value;
   if (schema.type === "array") {
     const list = asList(value, schema);
-    return list?.map((item, i) => respellAt([...path, i], item, notes)) ?? value;
+    return list?.map((item, i) => respellAt(catalogue, [...path, i], item, notes)) ?? value;
   }
   if (value instanceof Literal) return respellLiteral(path, value, schema, notes);
   if (schema.type === "string" && typeof value === "number") return String(value);
@@ -48,17 +49,17 @@ export function decoded(value: unknown): unknown {
   }
 }
 
-function respellMap(path: Path, map: Options, notes: Notes): Options {
+function respellMap(catalogue: Catalogue, path: Path, map: Options, notes: Notes): Options {
   const result = new Map<string, unknown>();
   for (const [written, value] of Object.entries(map)) {
     const key = respellKey(path, written);
     const inner = [...path, key];
-    if (isLeftOut(inner, value)) continue;
+    if (isLeftOut(catalogue, inner, value)) continue;
     if (result.has(key)) {
       const what = "it is set twice, for two spellings of the host's name";
       notes.mistakes.push({ path: formatPath(inner), what, fix: "keep one" });
     }
-    result.set(key, respellAt(inner, value, notes));
+    result.set(key, respellAt(catalogue, inner, value, notes));
   }
   return Object.fromEntries(result);
 }
@@ -73,10 +74,11 @@ export function respellKey(parent: Path, key: string): string {
 }
 
 /** An option without a value has its default. At the top, Pulumi makes it empty text. In `config` it could mean either. */
-function isLeftOut(path: Path, value: unknown): boolean {
+function isLeftOut(catalogue: Catalogue, path: Path, value: unknown): boolean {
   const isEmpty = value === null || (value === "" && path.length === 1);
   return (
-    value === undefined || (isEmpty && typeof schemaAt(acceptedSchema(), path)?.type === "string")
+    value === undefined ||
+    (isEmpty && typeof schemaAt(acceptedSchema(catalogue), path)?.type === "string")
   );
 }
 

@@ -1,12 +1,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import * as yaml from "yaml";
+import type { Catalogue } from "./catalogue";
 import type { Names } from "./cloud";
 import { ConfigError, type Mistake } from "./errors";
 import { isOptionName, optionOf, ownOptions, type Site } from "./namespace";
 import { isMap, type Options } from "./tree";
 import { parseYaml, readText, Unreadable, type YamlFile } from "./yaml";
-import { NAMESPACE } from "../core/paths";
+import { NAMESPACE } from "../util/paths";
 
 /** The one reader of stack files, for the CLI and the program. */
 
@@ -45,7 +46,12 @@ export function stackFileName(folder: string, stack: string): string {
  * @returns Undefined if there is no such file.
  * @throws ConfigError if it can't be read.
  */
-export function readStackFile(folder: string, names: Names, inCode = false): StackFile | undefined {
+export function readStackFile(
+  catalogue: Catalogue,
+  folder: string,
+  names: Names,
+  inCode = false,
+): StackFile | undefined {
   const name = stackFileName(folder, names.stack);
   const file = path.join(folder, name);
   if (!fs.existsSync(file)) return undefined;
@@ -60,7 +66,7 @@ export function readStackFile(folder: string, names: Names, inCode = false): Sta
         "see docs/configure.md",
       );
     const project = projectFile(folder);
-    const site = { project: project.name, inCode };
+    const site = { catalogue, project: project.name, inCode };
     const options = {
       ...ownOptions(defaultsOf(project), names, site),
       ...ownOptions(config, names, site),
@@ -84,7 +90,8 @@ function straysOf({ document: { contents }, placeOf }: YamlFile, site: Site): Mi
   return (yaml.isMap(contents) ? contents.items : []).flatMap(({ key, value }) => {
     const name = String(key);
     // A block with an anchor is there for its aliases.
-    const isBare = name !== "config" && isOptionName(name) && !(value as yaml.Node | null)?.anchor;
+    const isBare =
+      name !== "config" && isOptionName(site, name) && !(value as yaml.Node | null)?.anchor;
     if (optionOf(name, site) === undefined || !(isBare || name.includes(":"))) return [];
     const what = "it is outside of `config`, where Pulumi ignores it";
     return [{ place: placeOf(key), path: name, what, fix: "indent it below `config:`" }];

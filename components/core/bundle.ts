@@ -7,8 +7,8 @@ import type { ResourceState } from "./state";
  * and drift see each step as if it were a resource. Without Pulumi.
  */
 
-/** `prepare` has the steps that need no other host, and `apply` the rest. */
-export const BUNDLE_KINDS = ["prepare", "apply"] as const;
+/** `prepare` has the steps that need no other host, and `apply` the rest. `site` has those of extensions, for which no other waits. */
+export const BUNDLE_KINDS = ["prepare", "apply", "site"] as const;
 export type BundleKind = (typeof BUNDLE_KINDS)[number];
 
 /** The component that all bundles belong to. */

@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud, HostConfig } from "../config";
-import { remember } from "../config/once";
+import { remember } from "../util/once";
 import type { Secrets } from "../secrets";
-import { PACKAGE } from "./paths";
+import { PACKAGE } from "../util/paths";
 
 /** What a step sends to its host, for those that write it and those that read it in a plan. Without Pulumi. */
 
@@ -53,10 +53,13 @@ export interface StepDocument {
   readonly script?: string;
 }
 
+/** What a step's script has answered, by name. */
+export type Answers = Readonly<Record<string, string>>;
+
 /** The stages of every service, the same for all; a service leaves out what it has no need of. `stop` follows its removal. */
 export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify" | "stop" | MoveStage;
 
-/** Only in a cloud that has changed its release (components/release/moves.ts). */
+/** Only in a cloud that has changed its release (components/engine/moves.ts). */
 export const MOVE_STAGES = ["check", "backup", "expand", "halt", "revert", "contract"] as const;
 export type MoveStage = (typeof MOVE_STAGES)[number];
 
@@ -221,10 +224,10 @@ function sorted(value: unknown): unknown {
   );
 }
 
-/** A script, such as `lib/verify.sh` or `nova/start.sh`, whole: for a host to keep. */
+/** A script, such as `lib/verify.sh`, `nova/start.sh` or the absolute path of a site's, whole: for a host to keep. */
 export function scriptFile(name: string): string {
   return remember(scriptFiles, name, () => {
-    const file = FOLDERS.map((folder) => path.join(folder, name)).find((each) =>
+    const file = FOLDERS.map((folder) => path.resolve(folder, name)).find((each) =>
       fs.existsSync(each),
     );
     if (file === undefined) throw new Error(`there is no script ${name}`);

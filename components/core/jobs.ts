@@ -1,7 +1,8 @@
+import * as path from "node:path";
 import type { Cloud, HostConfig } from "../config";
 import { versionOf } from "../secrets/versions";
 import { RUNNER, scriptFile, sortedJson, type StepContent } from "./document";
-import { lines, unitPath } from "./render";
+import { digest, lines, unitPath } from "../util/render";
 import type { ServiceFiles } from "./service";
 
 /** Work that a host does by itself: a timer has the step runner run a stored document, with its functions, secrets and time limit. */
@@ -37,10 +38,18 @@ export function taskDocument(
 
 export const jobFolder = (job: string): string => `/usr/local/lib/openstack-ha/jobs/${job}`;
 
+/** The path of a site's script differs from one machine to the next, and the plan must not. */
+function storedPath(job: string, script: string): string {
+  const name = path.isAbsolute(script)
+    ? `site/${digest(scriptFile(script))}-${path.basename(script)}`
+    : script;
+  return `${jobFolder(job)}/${name}`;
+}
+
 /** The scripts are files of their own, so that a preview shows their changed lines. */
 export function scriptsOf(job: string, scripts: readonly string[]): ServiceFiles {
   return Object.fromEntries(
-    scripts.map((name) => [`${jobFolder(job)}/${name}`, { content: scriptFile(name) }]),
+    scripts.map((name) => [storedPath(job, name), { content: scriptFile(name) }]),
   );
 }
 
@@ -66,7 +75,7 @@ export function jobFiles(
 ): ServiceFiles {
   const input = `${jobFolder(name)}/work.json`;
   const stored = (task: Task): object =>
-    taskDocument(where, task, (script) => `. ${jobFolder(name)}/${script}`);
+    taskDocument(where, task, (script) => `. ${storedPath(name, script)}`);
   return {
     ...(work && {
       ...scriptsOf(

@@ -1,5 +1,5 @@
 import { repeated } from "./bundle";
-import { digest } from "./render";
+import { digest } from "../util/render";
 import { CLOUD, type Inputs, nameOf, type ResourceState, type State } from "./state";
 
 /** By the step's name: the digest of its input, and the number of its run if it had to be repeated. */

@@ -78,3 +78,25 @@ export interface Update {
   /** Servers (VMs) leave the host first. */
   readonly movesServers?: true;
 }
+
+/** How a service that runs OpenStack's code moves to another release. Its commands run on one controller, as the service's account. */
+export interface Upgrade {
+  /** Online data migrations. The old release completes its own first, and the new one runs them when the upgrade is final. */
+  readonly migrate?: readonly string[];
+  /** The new release's check, before anything changes. A warning passes. */
+  readonly check?: string;
+  /** Parts of that check whose failure means nothing, by their titles. */
+  readonly obsoleteChecks?: readonly string[];
+  /** Changes of the schema that the old release can work with. */
+  readonly expand?: readonly string[];
+  /** Those that end the way back. */
+  readonly contract?: readonly string[];
+  /** Units that don't work beside the other release. They stop on all hosts before the first one starts again. */
+  readonly halts?: {
+    readonly units: readonly string[];
+    readonly onlyBack?: true;
+    readonly notice: string;
+  };
+  /** By the release that the cloud leaves: a script with the function `revert`, which makes that release's data readable for the old one. */
+  readonly revert?: Readonly<Record<string, string>>;
+}

@@ -1,10 +1,8 @@
 import * as path from "node:path";
 import { type Cloud, ConfigError } from "../config";
 import { chooseAmong } from "../config/errors";
-import type { Host } from "../hosts/host";
-import { programPath } from "../release/environment";
-import type { IniSections } from "./render";
-import type { OsloOptions } from "./service";
+import type { Host } from "./host";
+import type { IniSections } from "../util/render";
 
 /** The option `config`: what an operator adds to the files of services. */
 
@@ -21,34 +19,6 @@ export function operatorOptions(
 ): readonly IniSections[] {
   return keysOf(host, file).flatMap((key) => (config[key] ? [config[key]] : []));
 }
-
-/** The command by which a service says whether it knows all options of a file. */
-export function osloValidator(
-  { named, namespaces, unlisted = [] }: OsloOptions,
-  cloud: Cloud,
-): readonly string[] {
-  return [
-    ...[programPath(cloud, "oslo-config-validator"), "--input-file", "{}"],
-    ...[...COMMON_NAMESPACES, ...namespaces].flatMap((name) => ["--namespace", name]),
-    ...[...unlisted, ...(named?.(cloud) ?? [])].flatMap((section) => ["--exclude-group", section]),
-  ];
-}
-
-/** Options of the libraries that every service uses. */
-export const COMMON_NAMESPACES = [
-  "castellan.config",
-  "keystonemiddleware.auth_token",
-  "oslo.cache",
-  "oslo.concurrency",
-  "oslo.db",
-  "oslo.log",
-  "oslo.messaging",
-  "oslo.middleware",
-  "oslo.middleware.http_proxy_to_wsgi",
-  "oslo.policy",
-  "oslo.privsep",
-  "oslo.service.service",
-];
 
 /**
  * @param files The files that can have such options, on each host.

@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { ROOT } from "./paths";
-import { collect, type CollectOptions, type Outcome, execute } from "./process";
+import { ROOT } from "../util/paths";
+import { collect, type CollectOptions, type Outcome, execute } from "../util/process";
 import { folderBackend } from "./url";
 
 /** The one way to run Pulumi: its own command, in a project's folder. */

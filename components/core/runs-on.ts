@@ -1,5 +1,5 @@
 import type { HostConfig, Role } from "../config";
-import { once } from "../config/once";
+import { once } from "../util/once";
 import type { Service } from "./service";
 import { isLeaving } from "../config/storage";
 

@@ -1,10 +1,8 @@
-import type { Upgrade } from "../release/upgrade";
-import type { ServiceName } from "../services";
 import type { Cloud, HostConfig, Role } from "../config";
 import type { Check, FileSpec, Stage, StepContent } from "./document";
-import type { Host } from "../hosts/host";
-import type { Operations } from "./operations";
-import type { IniSections } from "./render";
+import type { Host } from "./host";
+import type { Operations, Upgrade } from "./operations";
+import type { IniSections } from "../util/render";
 import type { Tempest } from "./tempest";
 
 /** How HAProxy offers a service behind the virtual IPs. */
@@ -193,7 +191,7 @@ export interface InCeph {
   readonly capabilities: Readonly<Record<string, string>>;
 }
 
-export type StepName = `${ServiceName}.${Stage}`;
+export type StepName = `${string}.${Stage}`;
 
 /** One stage of a service: a step on each of its hosts. */
 export interface StagePlan {
@@ -220,7 +218,9 @@ export interface StagePlan {
  */
 export interface Service {
   readonly name: string;
-  readonly layer: "hosts" | "ha" | "shared" | "openstack" | "operations";
+  readonly layer: "hosts" | "ha" | "shared" | "openstack" | "operations" | "site";
+  /** The extension that has it. */
+  readonly module?: string;
   /** It runs on hosts with any of these roles. */
   readonly roles: readonly Role[];
   /** A drained host doesn't run it. */
@@ -256,8 +256,10 @@ export interface Service {
   readonly tempest?: Tempest | undefined;
   readonly unfinished?: Unfinished;
   readonly operations?: Operations | undefined;
-  /** Every service that runs OpenStack's code has one, even if it is empty. */
+  /** Every service that runs the release's code has one, even if it is empty. */
   readonly upgrade?: Upgrade;
+  /** It runs OpenStack's code from Debian's packages, whatever the cloud's release. So it takes no part in an upgrade. */
+  readonly fromDebian?: true;
   readonly inCeph?: InCeph;
   /** Why its account in Keystone has the role admin. Default: it has only the role service. */
   readonly needsAdmin?: string | undefined;
@@ -289,7 +291,7 @@ export interface Service {
    * Services that must work before it starts: on its own host if each host has its own, otherwise on all. APIs call each other only
    * when they serve requests, so an API waits only until those listed here are in Keystone's catalogue.
    */
-  readonly needs?: readonly ServiceName[];
+  readonly needs?: readonly string[];
   /** Packages that depend on the cloud's options or other services. A lab's image is for any options. */
   readonly extraPackages?: (target: Installed) => readonly string[];
   /** Its stages after `install`, in the order in which they run. */
@@ -307,12 +309,19 @@ type Installed = Pick<Target, "services"> & Partial<Pick<Target, "cloud">>;
 
 /** Content of an install step; the lab bakes its images with the same. */
 export function installContent(
-  { disabled = [], extraPackages, masked = [], packages, units = [] }: Service,
+  { disabled = [], extraPackages, layer, masked = [], ownUnits, packages, units = [] }: Service,
   target: Installed,
 ): StepContent {
   const all = [...packages, ...(extraPackages?.(target) ?? [])];
   return {
-    params: { disabled, masked, packages: [...new Set(all)], units },
+    params: {
+      disabled,
+      masked,
+      packages: [...new Set(all)],
+      units,
+      // From the state, `up` then knows all units of an extension that was deleted.
+      ...(layer === "site" && ownUnits && { own_units: ownUnits }),
+    },
     script: "lib/install-packages.sh",
   };
 }
@@ -320,4 +329,9 @@ export function installContent(
 /** Whether clients find it in Keystone's catalogue. */
 export function isApi({ frontends = [] }: Service): boolean {
   return frontends.some(({ endpoint }) => endpoint);
+}
+
+/** Part of the URN of each of its steps. */
+export function componentType({ layer, name }: Pick<Service, "layer" | "name">): string {
+  return `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 }

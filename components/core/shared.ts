@@ -1,5 +1,5 @@
 import { sortedJson, type StepDocument } from "./document";
-import { digest } from "./render";
+import { digest } from "../util/render";
 import type { ResourceState } from "./state";
 
 /**

@@ -1,4 +1,4 @@
-import type { Cloud } from "../config";
+import type { Configuration } from "../config";
 import { isBundle, rewired, statesIn } from "./bundle";
 import { isLibrary, namedIn, type Texts, textsIn, withScript } from "./shared";
 import { pulumi } from "./pulumi";
@@ -130,7 +130,7 @@ export function documentOf(
 const documents = new WeakMap<Inputs, StepDocument>();
 
 /** The configuration that the state holds. That of an earlier release lacks the newer options. */
-export function deployedCloud(resources: State["resources"]): Partial<Cloud> | undefined {
+export function deployedCloud(resources: State["resources"]): Partial<Configuration> | undefined {
   return resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
-    Partial<Cloud> | undefined;
+    Partial<Configuration> | undefined;
 }

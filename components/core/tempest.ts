@@ -1,5 +1,5 @@
 import type { Cloud } from "../config";
-import type { IniSections } from "./render";
+import type { IniSections } from "../util/render";
 
 /** A service's part of tempest.conf, where Tempest's default is another. A plugin also needs its line in scripts/tempest/requirements.txt. */
 export interface Tempest {

@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../config";
-import { listenAddress, peerPort } from "../security/ports";
-import { type Secured, usesTls } from "../security/stages";
+import { listenAddress, peerPort } from "./ports";
+import { type Secured, usesTls } from "./tls-stages";
 
 /** All URLs. Only this file decides between HTTP and HTTPS. */
 

@@ -3,23 +3,13 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Cloud, HostConfig } from "../config";
 import { BUNDLE_KINDS, type BundleKind, BUNDLES } from "../core/bundle";
 import type { Journal } from "../core/journal";
-import type { PlannedStep } from "../core/order";
-import type { Step } from "../core/step";
-import { plural, some } from "../core/text";
+import type { Batching, PlannedBundle } from "../engine/deploy";
+import type { PlannedStep } from "../engine/order";
+import type { Step } from "../engine/step";
+import { plural, some } from "../util/text";
 import { batchSize, inBatches, nextBatch } from "./batch-plan";
 import { type Health, healthWithin, problems } from "./health";
 import { STOPS } from "./messages";
-
-/** A bundle, before it is declared. */
-export interface Planned {
-  readonly kind: BundleKind;
-  readonly host: HostConfig;
-  readonly steps: readonly PlannedStep[];
-  /** Those that this update runs. */
-  readonly due: readonly PlannedStep[];
-  readonly after: readonly pulumi.Resource[];
-  readonly parent: pulumi.Resource;
-}
 
 interface Checks {
   /** That a batch has to become healthy. Undefined: only the steps' own checks count. */
@@ -27,7 +17,7 @@ interface Checks {
   readonly say: (line: string) => void;
 }
 
-interface Waiting extends Planned {
+interface Waiting extends PlannedBundle {
   readonly resource: Step;
   /** Lets Pulumi begin with it, once these have succeeded too. */
   readonly open: (more: readonly pulumi.Resource[]) => void;
@@ -37,8 +27,8 @@ interface Waiting extends Planned {
  * Holds back the changed bundles of running hosts, and lets them go batch by batch (docs/decisions/0058). It adds no dependencies to the
  * plan, which would differ from one update to the next.
  */
-export class Batches {
-  private readonly planned: Planned[] = [];
+export class Batches implements Batching {
+  private readonly planned: PlannedBundle[] = [];
   private readonly waiting: Waiting[] = [];
   /** After an unhealthy batch. */
   private stop: pulumi.Resource | undefined;
@@ -49,7 +39,7 @@ export class Batches {
   ) {}
 
   /** Declares a bundle. In an update it may wait for `run`. */
-  add(planned: Planned, declare: (after: pulumi.Input<pulumi.Resource[]>) => Step): Step {
+  add(planned: PlannedBundle, declare: (after: pulumi.Input<pulumi.Resource[]>) => Step): Step {
     const { after, due, host } = planned;
     this.planned.push(planned);
     // A new host has nothing to interrupt. A drained one has neither, and waits for all others.
@@ -137,7 +127,8 @@ export class Batches {
     const keys = (steps: readonly PlannedStep[]): string[] =>
       steps.map(({ entry, host }) => key(host.name, entry.name));
     const own = this.planned.filter(({ host }) => batch.some((each) => each.host === host));
-    const later = batch[0]?.kind === "prepare" ? own.filter(({ kind }) => kind === "apply") : [];
+    const place = ({ kind }: PlannedBundle): number => BUNDLE_KINDS.indexOf(kind);
+    const later = own.filter((each) => place(each) > place(batch[0]!));
     const wanted = new Set(keys(own.flatMap(({ steps }) => steps)));
     for (const each of keys(later.flatMap(({ due }) => due))) wanted.delete(each);
     for (const { host, service } of except) wanted.delete(key(host, service));

@@ -1,6 +1,6 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { type Cloud, ConfigError, type StackSecrets } from "../config";
-import { NAMESPACE } from "../core/paths";
+import { NAMESPACE } from "../util/paths";
 import { plainSecret } from "../secrets";
 import { authorities } from "../security/identities";
 

@@ -1,6 +1,6 @@
 import type { OpenStack } from "../access/openstack";
 import { type Cloud, presentHosts } from "../config";
-import { plural } from "../core/text";
+import { plural } from "../util/text";
 import { askAny, type KnownHost } from "./host-life";
 
 /** The hosts that leave the cloud without a drain. */

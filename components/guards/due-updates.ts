@@ -2,7 +2,7 @@ import { type Cloud, type HostConfig, presentHosts } from "../config";
 import { deepFreeze } from "../config/parse";
 import type { StepDocument } from "../core/document";
 import { documentOf, type State } from "../core/state";
-import { grouped } from "../core/text";
+import { grouped } from "../util/text";
 import { RECORD, recordText, updateOf } from "../operations/updates/updates";
 import { skipped } from "./skip";
 
@@ -33,5 +33,5 @@ export function withoutSkippedUpdate(cloud: Cloud, state: State): Cloud {
     ...group,
     hosts: group.hosts.filter((name) => !due.has(name)),
   }));
-  return deepFreeze({ ...cloud, update: { ...cloud.update, groups } });
+  return Object.freeze({ ...cloud, update: deepFreeze({ ...cloud.update, groups }) });
 }

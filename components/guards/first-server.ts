@@ -1,10 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { hasCompute } from "../services";
 import { type Cloud, hostsWith } from "../config";
 import { SMALLEST, withGuests } from "../access/guests";
 import type { OpenStack } from "../access/openstack";
-import { cloudFolder } from "../core/paths";
+import { hasCompute } from "../core/catalogue";
+import { cloudFolder } from "../util/paths";
 import { onHost } from "../access/ssh";
 import { hasExternal } from "../config/layout";
 import { volumeTypes } from "../config/backends";

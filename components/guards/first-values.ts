@@ -3,7 +3,7 @@ import { type FirstValues, leftOut, newCloudValues, newestValues } from "../conf
 import { DEBIANS_RELEASE } from "../config/release";
 import { security } from "../config/security";
 import { type Options, valueAt } from "../config/tree";
-import { sdk } from "../core/sdk";
+import { sdk } from "../util/sdk";
 import { CLOUD, isOfCloud, type State } from "../core/state";
 import { REFUSED } from "./messages";
 import { skipped } from "./skip";

@@ -1,5 +1,5 @@
 import type { Cloud } from "../config";
-import { grouped, printable, some, table } from "../core/text";
+import { grouped, printable, some, table } from "../util/text";
 import type { Health } from "./health";
 
 /** More hosts than these are counted, instead of getting a column each. */

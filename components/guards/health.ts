@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { setTimeout } from "node:timers/promises";
+import { servicesOf } from "../core/catalogue";
 import type { Service } from "../core/service";
-import { servicesOf } from "../services";
 import { CHECK_SECONDS, healthTask } from "../core/checks";
 import { taskDocument } from "../core/jobs";
 import { type Cloud, type HostConfig, presentHosts } from "../config";

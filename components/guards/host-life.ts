@@ -5,7 +5,7 @@ import { cloudHealth } from "./health";
 import { isRemovable, isLeaving } from "../config/storage";
 import { onHost, isLost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
-import { plural } from "../core/text";
+import { plural } from "../util/text";
 import { isOnlyController } from "../config/availability";
 import { DEFAULT_ZONE } from "../config/groups";
 

@@ -2,7 +2,9 @@ import * as fs from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { writeCredentials } from "../access/credentials";
 import { OpenStack } from "../access/openstack";
-import { Repository } from "../access/repository";
+import { tagOf } from "../config/restore";
+import type { Outputs } from "../core/outputs";
+import { Repository } from "../operations/backup/client";
 import { sshConfig } from "../access/ssh";
 import {
   type Cloud,
@@ -13,17 +15,15 @@ import {
 } from "../config";
 import type { StepDocument } from "../core/document";
 import type { Journal } from "../core/journal";
-import type { Outputs } from "../core/outputs";
-import { scriptPath } from "../core/paths";
-import { collect } from "../core/process";
+import { scriptPath } from "../util/paths";
+import { collect } from "../util/process";
 import { currentStack } from "../core/runtime";
 import { deployedCloud, readState, type State } from "../core/state";
-import { some } from "../core/text";
+import { some } from "../util/text";
 import { labOwner } from "../hosts/lab-owner";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
-import { tagOf } from "../operations/restore/restore";
-import { usesTls } from "../security/stages";
+import { usesTls } from "../core/tls-stages";
 import { Batches } from "./batches";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
@@ -39,7 +39,7 @@ import { precheck, table as findingsTable } from "./precheck";
 import { releaseChange, releaseRefusals } from "./release";
 import { checkBackup, restoreObjections } from "./restore";
 import { Rollout } from "./rollout";
-import { violations } from "./rules";
+import { rulesOf, violations } from "./rules";
 import { securityLines, securityRefusals } from "./security";
 import { seedFingerprints, type SeedRecord, seedRefusals } from "./seed";
 import { healthySeconds, type Skippable, skipped } from "./skip";
@@ -109,12 +109,13 @@ export class Guards {
     if (this.batches.line) void pulumi.log.info(this.batches.line);
     if (!this.runs("policies")) return;
     const { backend, hosts, stack } = this.cloud;
-    const found = violations({
+    const judged = {
       lab: backend === "lab",
       hosts,
       documents,
       ownPassphrase: hasOwnPassphrase(stack),
-    });
+    };
+    const found = violations(judged, rulesOf(this.cloud));
     const of = (severity: string): string[] =>
       found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
     for (const message of of("advisory")) void pulumi.log.warn(message);
@@ -275,7 +276,7 @@ export class Guards {
     if (!releaseChange(cloud, state, this.journal)?.needsHealth || !this.runs("health")) return;
     needCredentials(cloud, outputs);
     status(`${PHASE}health before the upgrade`);
-    const deployed = { ...cloud, ...deployedCloud(state.resources) };
+    const deployed = { ...cloud, extensions: undefined, ...deployedCloud(state.resources) };
     const wrong = problems(await healthWithin(deployed, this.healthySeconds, status));
     if (wrong.length > 0)
       refuse([

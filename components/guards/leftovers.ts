@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { eventually, type Json, type OpenStack } from "../access/openstack";
-import { cloudFolder } from "../core/paths";
+import { cloudFolder } from "../util/paths";
 import { isOfCloud, nameOf, type Pending, type State } from "../core/state";
 
 /**

@@ -2,9 +2,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Cloud, hostsWith } from "../config";
 import { isHostAddress, parseAddress, parseCidr } from "../config/network";
-import { ROOT } from "../core/paths";
+import { ROOT } from "../util/paths";
 import { PARALLEL } from "../core/pulumi";
-import { type Secured, usesTls } from "../security/stages";
+import { type Secured, usesTls } from "../core/tls-stages";
 
 /** What the guards ask of the machine that runs Pulumi. `./cloud` sets it up, and a plain `pulumi` may lack it. */
 

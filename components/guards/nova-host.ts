@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { eventually, Final, type Json, type OpenStack } from "../access/openstack";
 import type { Cloud } from "../config";
-import { plural } from "../core/text";
+import { plural } from "../util/text";
 import { hostsAlike } from "../openstack/nova-compute/disks";
 import { GUEST_SECONDS } from "../openstack/nova-compute/nova-compute";
 

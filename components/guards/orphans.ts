@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { foldersUp, ROOT } from "../core/paths";
+import { foldersUp, ROOT } from "../util/paths";
 import { ifAlive, type Process, processes } from "../core/processes";
 
 /**

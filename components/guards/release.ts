@@ -1,12 +1,12 @@
 import type { Cloud } from "../config";
 import { RELEASES } from "../config/release";
+import { servicesIn } from "../core/catalogue";
 import { sortedJson } from "../core/document";
 import type { Journal } from "../core/journal";
 import { deployedCloud, type State } from "../core/state";
 import { hasEnvironment, lockOf } from "../release/environment";
 import { deployedHistory } from "../release/history";
 import { FINAL_NOTICE, moveNotice } from "../release/upgrade";
-import { servicesIn } from "../services";
 
 /** When a cloud may change its release. The way back is also for a cloud in trouble, so it needs less. */
 

@@ -1,8 +1,9 @@
-import type { Repository, Snapshot } from "../access/repository";
+import type { Repository, Snapshot } from "../operations/backup/client";
 import { isLost, isUnreached, onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith } from "../config";
 import { CONTROL_PLANE } from "../operations/backup/repository";
-import { OFFERED, otherStorageHosts } from "../operations/restore/restore";
+import { OFFERED } from "../operations/restore/restore";
+import { otherStorageHosts } from "../shared/ceph/restored";
 import { skipped } from "./skip";
 
 /** @throws Error if the backup is damaged, or has the schemas of another release than the new controllers would run. */

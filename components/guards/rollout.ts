@@ -1,12 +1,13 @@
 import { applyOnHost } from "../access/ssh";
 import { type Cloud, type HostConfig, presentHosts, type Role } from "../config";
+import { servicesOf } from "../core/catalogue";
 import { type Task, taskDocument } from "../core/jobs";
+import { hostsRunning } from "../core/runs-on";
 import type { Service } from "../core/service";
 import { deployedCloud, type State } from "../core/state";
-import { plural } from "../core/text";
-import { APT_SCRIPTS, aptParams } from "../operations/updates/apt";
+import { plural } from "../util/text";
+import { APT_SCRIPTS, aptParams } from "../hosts/base/apt";
 import { updatedUnits, updateOf } from "../operations/updates/updates";
-import { hostsRunning, servicesOf } from "../services";
 import { type Applied, appliedSteps, dueHosts } from "./due-updates";
 import { type Health, healthWithin } from "./health";
 import { BY_MAJORITY } from "./host-life";
@@ -43,6 +44,7 @@ function asDeployed(planned: Cloud, resources: State["resources"]): Cloud {
   const present = new Set(presentHosts(planned.hosts).map(({ name }) => name));
   return {
     ...planned,
+    extensions: undefined,
     ...last,
     hosts: last.hosts.map((host) => (present.has(host.name) ? host : { ...host, state: "absent" })),
     update: planned.update!,

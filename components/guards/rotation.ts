@@ -5,7 +5,7 @@ import { PER_SEED } from "../secrets/versions";
 
 /** Some keys can't be rotated alone: what they open or encrypt would keep the old one. They stay at the version that was deployed. */
 export function rotationRefusals(
-  { secretVersions }: Pick<Cloud, "secretVersions">,
+  { catalogue, secretVersions }: Pick<Cloud, "catalogue" | "secretVersions">,
   { resources }: State,
 ): string[] {
   const deployed = new Map(
@@ -17,7 +17,7 @@ export function rotationRefusals(
       ([name, version]) =>
         !name.startsWith(OTHER) &&
         version !== (secretVersions[name] ?? 1) &&
-        findSecret(name, new Set())?.fixed,
+        findSecret(catalogue, name, new Set())?.fixed,
     )
     .map(
       ([name, version]) =>

@@ -1,32 +1,12 @@
 import { X509Certificate } from "node:crypto";
-import type { StepDocument } from "../core/document";
-import type { HostConfig } from "../config/cloud";
+import type { Cloud, HostConfig } from "../config/cloud";
+import type { Judged, Rule } from "../core/rule";
 import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../ha/haproxy/tls";
 
 /**
  * What an operator's configuration may do, and should know about. `components/config/semantics.ts` refuses what can never work.
  * docs/policies.md is written from these rules.
  */
-
-/** What the rules look at in a plan. */
-export interface Judged {
-  readonly lab: boolean;
-  readonly hosts: readonly Pick<HostConfig, "name" | "roles" | "failureDomain">[];
-  readonly documents: readonly StepDocument[];
-  /** False where the passphrase of the stack's secrets is empty or generated. */
-  readonly ownPassphrase: boolean;
-}
-
-export interface Rule {
-  readonly name: string;
-  /** A broken mandatory rule stops `preview` and `up`. */
-  readonly severity: "mandatory" | "advisory";
-  readonly demand: string;
-  readonly reason: string;
-  readonly fix: string;
-  /** One sentence for each violation. */
-  readonly find: (plan: Judged) => readonly string[];
-}
 
 const DAY_MS = 24 * 3600 * 1000;
 /** Time to get a certificate signed and reviewed. Chosen. */
@@ -259,6 +239,15 @@ export const RULES: readonly Rule[] = [
           ],
   },
 ];
+
+/** The built-in rules, and those of the site's extensions. */
+export function rulesOf(cloud: Cloud): Rule[] {
+  const ofSite = cloud.catalogue.rules.map((rule): Rule => ({
+    ...rule,
+    find: ({ documents }) => rule.find({ cloud, documents }),
+  }));
+  return [...RULES, ...ofSite];
+}
 
 /** What breaks the rules, mandatory ones first, each with its fix on one line. */
 export function violations(

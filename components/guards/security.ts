@@ -2,7 +2,7 @@ import type { Cloud } from "../config";
 import { TLS_STAGES } from "../config/security";
 import { Journal } from "../core/journal";
 import { deployedCloud, type State } from "../core/state";
-import { ROTATION_STEPS, TLS_STEPS } from "../security/stages";
+import { ROTATION_STEPS, TLS_STEPS } from "../core/tls-stages";
 import { knownHosts } from "./host-life";
 
 /** A running cloud moves to TLS, and to a new seed, one finished step at a time. */

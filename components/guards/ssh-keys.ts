@@ -5,9 +5,9 @@ import { sshConfig } from "../access/ssh";
 import type { Cloud, HostConfig, StackSecrets } from "../config";
 import { OTHER } from "../config/secret-names";
 import type { Outputs } from "../core/outputs";
-import { cloudFolder } from "../core/paths";
-import { collect } from "../core/process";
-import { quoted } from "../core/text";
+import { cloudFolder } from "../util/paths";
+import { collect } from "../util/process";
+import { quoted } from "../util/text";
 import { stretched } from "../core/time";
 import { plainPublicKey, plainSecret } from "../secrets";
 

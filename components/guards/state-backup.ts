@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { type Cloud, presentHosts } from "../config";
-import { ROOT } from "../core/paths";
+import { ROOT } from "../util/paths";
 import { pulumi } from "../core/pulumi";
 import { RESTIC, STATE } from "../operations/backup/repository";
 import { askAny } from "./host-life";

@@ -1,7 +1,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import type { Secrets } from "../secrets";
-import type { BackendArgs, Host } from "./host";
+import type { BackendArgs, Host } from "../core/host";
 import { Inventory } from "./inventory";
 import { Lab } from "./lab";
 import { Libvirt } from "./libvirt";

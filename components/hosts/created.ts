@@ -1,8 +1,7 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud, HostConfig, NetworkName } from "../config";
-import { connectionDefaults } from "../core/step";
-import type { BackendArgs, Host } from "./host";
+import { type BackendArgs, connectionDefaults, type Host } from "../core/host";
 import { byNetwork } from "../config/layout";
 
 /** What the backends share that create hosts: lab and libvirt. */

@@ -1,18 +1,8 @@
 import type { Bmc, Cloud, Hypervisor } from "../config";
 import { bmcSecret } from "../config/secret-names";
-import { lines, secret } from "../core/render";
-import { type Files, scriptFile } from "../core/document";
-
-/** How a lost host is made sure to be off: an agent of Pacemaker's, and what it needs on each host that runs it. */
-export interface Fencing {
-  /** Name of the agent, such as `fence_ipmilan`. */
-  readonly agent: string;
-  /** Of the BMC or hypervisor. */
-  readonly address: string;
-  readonly parameters: Readonly<Record<string, string | number>>;
-  /** No secret is among the parameters: they are in files. */
-  readonly files: Files;
-}
+import type { Fencing } from "../core/host";
+import { lines, secret } from "../util/render";
+import { scriptFile } from "../core/document";
 
 /** What the agent runs instead of ipmitool: the password is in no cluster configuration and in no process list. */
 const IPMITOOL = "/usr/local/lib/openstack-ha/ipmitool";

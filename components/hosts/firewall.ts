@@ -1,12 +1,12 @@
-import { lines } from "../core/render";
+import { lines } from "../util/render";
 import { encrypted, type Port, type ServiceFiles, type Target, tcp } from "../core/service";
 import type { Cloud, NetworkName } from "../config";
 import { tenantRanges } from "../config/providers";
 import { contains, isVersion6 } from "../config/spans";
 import { runsOn } from "../core/runs-on";
-import { grouped } from "../core/text";
-import { metricsPorts, openPorts } from "../security/ports";
-import { requiresTls } from "../security/stages";
+import { grouped } from "../util/text";
+import { metricsPorts, openPorts } from "../core/ports";
+import { requiresTls } from "../core/tls-stages";
 import { hostPeers, rolePeers, tunnelPeers } from "./peers";
 
 const FIREWALL = "/etc/openstack-ha/firewall.nft";

@@ -1,8 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostConfig } from "../config";
-import { connectionDefaults } from "../core/step";
 import { bmcFencing } from "./fencing";
-import type { BackendArgs, Host } from "./host";
+import { type BackendArgs, connectionDefaults, type Host } from "../core/host";
 import { byNetwork } from "../config/layout";
 
 /**

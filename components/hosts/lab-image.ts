@@ -1,11 +1,11 @@
 import type { Cloud, HostConfig } from "../config";
+import { service, servicesIn, servicesOf } from "../core/catalogue";
 import { RUNNER, sortedJson, stepDocument } from "../core/document";
 import { installContent, type Service } from "../core/service";
 import { fixesFromProgram, hasEnvironment, lockFromProgram, prefix } from "../release/environment";
 import type { Secrets } from "../secrets";
-import { service, servicesIn, servicesOf } from "../services";
 import { SUITE } from "./created";
-import type { BackendArgs } from "./host";
+import type { BackendArgs } from "../core/host";
 import { runnerScript } from "./runner";
 
 /** What scripts/lab/image.sh bakes. */
@@ -53,10 +53,12 @@ function imageSpec(
   secretsFrom: Pick<Secrets, "ref">,
 ): object {
   // No other option counts, so that most labs share their images. Nor does a drain.
-  const choice = { hosts: cloud.hosts, services: cloud.services };
+  const { catalogue, hosts, services } = cloud;
+  const choice = { catalogue, hosts, services };
   const entries = servicesOf(choice, { roles }).filter(({ packages }) => packages.length > 0);
   const runsEnvironment =
-    hasEnvironment(cloud) && service("release").roles.some((role) => roles.includes(role));
+    hasEnvironment(cloud) &&
+    service(catalogue, "release").roles.some((role) => roles.includes(role));
   return {
     role: name,
     suite: SUITE,

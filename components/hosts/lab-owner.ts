@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { NAMESPACE } from "../core/paths";
+import { NAMESPACE } from "../util/paths";
 
 /** A lab has its stack's name, on the whole machine. Several projects can have a stack of that name, so the lab records its own. */
 

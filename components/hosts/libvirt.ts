@@ -13,13 +13,13 @@ import {
 import { HYPERVISOR_IS_ON } from "../config/libvirt";
 import type { Secrets } from "../secrets";
 import { versionInSeed } from "../secrets/versions";
-import { service } from "../services";
 import { readScript, scriptFile, sortedJson } from "../core/document";
+import { base } from "./base/base";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
-import { asRebuilt, type BackendArgs, type Host } from "./host";
+import { asRebuilt, type BackendArgs, type Host } from "../core/host";
 import { supervised } from "./supervisor";
-import { scriptCommand } from "../core/paths";
+import { scriptCommand } from "../util/paths";
 import { needsWatchdog } from "../config/fencing";
 import { createdPort, EXTERNAL, ownNetworks } from "../config/layout";
 
@@ -544,7 +544,7 @@ export function imageEnvironment(): { readonly VM_SPEC: string } {
 
 /** With AppArmor, like the images of Debian. And with what every host needs first, so that a host without a package source gets through its first steps. */
 function imageSpec(): object {
-  return { suite: SUITE, packages: ["apparmor", ...service("base").packages] };
+  return { suite: SUITE, packages: ["apparmor", ...base.packages] };
 }
 
 function digest(text: string): string {

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import { isRemovable } from "../config/storage";
-import type { Host } from "./host";
+import type { Host } from "../core/host";
 import { MEMBER, memberName, type MemberRecord, rackOf } from "./members";
 
 /**

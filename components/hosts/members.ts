@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig } from "../config";
-import type { Host } from "./host";
+import type { Host } from "../core/host";
 
 /** The type of what stands for a host in the stack's state. */
 export const MEMBER = "openstack-ha:hosts:Member";

@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig, NetworkName } from "../config";
 import { portsNeeded } from "../config/layout";
-import { once } from "../config/once";
+import { once } from "../util/once";
 import { tenantRanges } from "../config/providers";
 import { intersect } from "../config/spans";
 

@@ -10,9 +10,8 @@ import {
   scriptFile,
   sortedJson,
 } from "../core/document";
-import { withMachine } from "../core/step";
 import { stretched } from "../core/time";
-import type { Host } from "./host";
+import { type Host, withMachine } from "../core/host";
 import type { SharedTexts } from "./shared-texts";
 import { supervised } from "./supervisor";
 import type { Journal } from "../core/journal";

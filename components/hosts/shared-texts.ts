@@ -3,9 +3,9 @@ import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { isUnreached, onHost } from "../access/ssh";
 import type { Cloud, HostConfig } from "../config";
-import { remember } from "../config/once";
+import { remember } from "../util/once";
 import { type Library, namedIn, SHARED, SHARED_FOLDER } from "../core/shared";
-import { quoted } from "../core/text";
+import { quoted } from "../util/text";
 
 /** Puts the shared texts into the plan, and brings them to a host just before the command that names them. */
 export class SharedTexts {

@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { remember } from "../config/once";
+import { remember } from "../util/once";
 import { commandPlugin } from "../core/plugin";
 import { stretched } from "../core/time";
 import { HostWatch, PAUSE, type Watched, type Work } from "./watch";

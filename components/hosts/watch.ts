@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Connection, type Failure, probe } from "../access/probe";
 import { RUNNER } from "../core/document";
 import { stretched } from "../core/time";
-import type { Host } from "./host";
+import type { Host } from "../core/host";
 
 /** Finds out whether the steps that run on a host can still end. All times are seconds, chosen, and stretched by `timeFactor`. */
 

@@ -1,8 +1,9 @@
 import { type Cloud, otherControllers } from "../config";
 import { type Check, scriptFile, type StepContent, withParams } from "../core/document";
+import type { Upgrade } from "../core/operations";
 import { localUrl, peerUrl, vipUrl } from "../core/url";
-import type { Host } from "../hosts/host";
-import { dropInPath, type IniSections, merged, unitPath } from "../core/render";
+import type { Host } from "../core/host";
+import { dropInPath, type IniSections, merged, unitPath } from "../util/render";
 import {
   type Frontend,
   type Impact,
@@ -15,10 +16,9 @@ import {
   tcp,
 } from "../core/service";
 import { checksPatches, commandFiles } from "../release/environment";
-import type { Upgrade } from "../release/upgrade";
 import { others } from "../secrets/versions";
 import { identityFile } from "../security/identities";
-import { listenAddress } from "../security/ports";
+import { listenAddress } from "../core/ports";
 import { sandbox, trusting } from "../security/sandbox";
 import {
   daemonCommand,
@@ -58,7 +58,7 @@ interface Api extends Partial<Frontend> {
     };
 }
 
-interface ApiServiceArgs {
+export interface ApiServiceArgs {
   /** Also its account, its database, its folder in /etc and /var/log, and the beginning of its secrets' names. */
   readonly name: string;
   readonly why: string;
@@ -77,6 +77,8 @@ interface ApiServiceArgs {
   readonly apis: readonly Api[];
   /** Debian's units that run the program of their name with the service's configuration. */
   readonly daemons?: readonly string[];
+  /** By daemon: its program and first arguments, if they aren't just its name. */
+  readonly programs?: Readonly<Record<string, string>>;
   /** Daemons that Debian ships without a unit. */
   readonly daemonsWithoutUnit?: readonly string[];
   /** Those of its daemons that need sudo, and so have no sandbox. */
@@ -110,17 +112,28 @@ interface ApiServiceArgs {
   readonly schema?: readonly string[];
   /** Default: NAME-status checks, and `schema` expands. */
   readonly upgrade?: Upgrade;
+  /** As in `Service`. It then needs no NAME-status. */
+  readonly fromDebian?: boolean;
   /** Its commands for operators, besides NAME-status. Default NAME-manage. */
   readonly commands?: readonly string[];
   /** Parameters of scripts of its own: NAME/bootstrap.sh instead of `schema`, NAME/verify.sh and NAME/start.sh. */
   readonly bootstrap?: (cloud: Cloud) => StepContent["params"];
   readonly check?: (...on: Parameters<Check>) => StepContent["params"];
   readonly start?: (cloud: Cloud, host: Host) => Pick<StepContent, "params" | "secrets">;
+  /** A last step on each controller, for what it creates through the APIs. */
+  readonly finish?: {
+    /** Services that have to run on all hosts first, besides itself. */
+    readonly needs?: readonly string[];
+    readonly content: (
+      cloud: Cloud,
+    ) => Pick<StepContent, "files" | "params" | "script" | "secrets">;
+  };
 }
 
 /** A service with APIs on every controller, behind HAProxy, and a schema of its own in the database. */
 export function apiService(args: ApiServiceArgs): Service {
   const { name, apis, daemons = [], daemonsWithoutUnit = [], moreConf = {}, restarts } = args;
+  const { finish } = args;
   const title = name.charAt(0).toUpperCase() + name.slice(1);
   const conf = args.file ?? `/etc/${name}/${name}.conf`;
   const programs = apis.flatMap(({ port, uwsgi }) =>
@@ -129,7 +142,7 @@ export function apiService(args: ApiServiceArgs): Service {
   const ownUnits = [...programs.map(({ unit }) => unit), ...daemons];
   const units = [...ownUnits, ...daemonsWithoutUnit].map((unit) => `${unit}.service`).sort();
   const command = (cloud: Cloud, daemon: string): string =>
-    daemonCommand(cloud, name, daemon, [conf, ...Object.keys(moreConf)]);
+    daemonCommand(cloud, name, daemon, [conf, ...Object.keys(moreConf)], args.programs?.[daemon]);
 
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
@@ -233,11 +246,15 @@ export function apiService(args: ApiServiceArgs): Service {
     }),
     tempest: args.tempest,
     operations: args.operations,
-    upgrade: {
-      check: `${name}-status ${[conf, ...Object.keys(moreConf)].map((file) => `--config-file ${file}`).join(" ")} upgrade check`,
-      expand: args.schema ?? [],
-      ...args.upgrade,
-    },
+    ...(args.fromDebian
+      ? { fromDebian: true }
+      : {
+          upgrade: {
+            check: `${name}-status ${[conf, ...Object.keys(moreConf)].map((file) => `--config-file ${file}`).join(" ")} upgrade check`,
+            expand: args.schema ?? [],
+            ...args.upgrade,
+          },
+        }),
     packages: [...args.packages, "python3-memcache", "python3-pymysql"].sort(),
     units,
     disabled: args.disabled ?? [],
@@ -293,7 +310,10 @@ export function apiService(args: ApiServiceArgs): Service {
         content: ({ cloud, host }) => ({
           files: {
             ...files(cloud, host),
-            ...commandFiles(cloud, [`${name}-status`, ...(args.commands ?? [`${name}-manage`])]),
+            ...commandFiles(cloud, [
+              ...(args.fromDebian ? [] : [`${name}-status`]),
+              ...(args.commands ?? [`${name}-manage`]),
+            ]),
             ...(args.hasCertificate && identityFile(cloud, host, "controller", name)),
           },
           directories: { ...configFolder(name), ...args.directories },
@@ -323,6 +343,12 @@ export function apiService(args: ApiServiceArgs): Service {
           };
         },
       },
+      ...(finish && {
+        verify: {
+          afterAll: [name, ...(finish.needs ?? [])].map((each) => `${each}.start` as const),
+          content: ({ cloud }) => finish.content(cloud),
+        },
+      }),
     },
   };
 }

@@ -1,7 +1,7 @@
 import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
-import type { Context } from "../core/deploy";
+import type { Context } from "../core/context";
 import { images } from "./images";
 import { allFlavors } from "./scs";
 import { novaProperties } from "./nova/groups";

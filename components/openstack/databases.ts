@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import { isOnlyController } from "../config/availability";
-import { asRebuilt } from "../hosts/host";
+import { asRebuilt } from "../core/host";
 
 /**
  * The only controller loses the databases with its system disk. Pulumi then has to create their content again, and must not ask the APIs to

@@ -4,11 +4,11 @@ import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
 import type { ServiceFiles } from "../core/service";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
 import { FREEZE, PYTHON_PATH } from "../core/document";
-import type { Host } from "../hosts/host";
-import { type IniSections, lines, MANAGED, secret } from "../core/render";
+import type { Host } from "../core/host";
+import { type IniSections, lines, MANAGED, secret } from "../util/render";
 import { hasEnvironment, prefix, programPath } from "../release/environment";
 import { TRUST_CONTROLLERS } from "../security/identities";
-import { usesTls } from "../security/stages";
+import { usesTls } from "../core/tls-stages";
 import { LOCAL_MEMCACHED, memcachedServers } from "../shared/memcached/memcached";
 import { hostUrl, url, vipUrl } from "../core/url";
 import { AMQP, busAccount } from "../shared/rabbitmq/accounts";
@@ -18,7 +18,6 @@ import { AMQP, busAccount } from "../shared/rabbitmq/accounts";
 type Section = IniSections[string];
 
 export const KEYSTONE_PORT = 5000;
-export const BARBICAN_PORT = 9311;
 
 /** All names and addresses by which clients reach the APIs. */
 export function apiHosts({ tls, vips }: Cloud): string[] {
@@ -158,9 +157,10 @@ export function daemonCommand(
   service: string,
   daemon: string,
   files: readonly string[],
+  program = daemon,
 ): string {
   return [
-    programPath(cloud, daemon),
+    programPath(cloud, program),
     ...files.map((file) => `--config-file ${file}`),
     `--log-file /var/log/${service}/${daemon}.log`,
   ].join(" ");

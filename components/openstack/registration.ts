@@ -2,12 +2,12 @@ import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
 import { OTHER } from "../config/secret-names";
-import type { Context } from "../core/deploy";
+import { servicesIn } from "../core/catalogue";
+import type { Context } from "../core/context";
+import type { Answers } from "../core/document";
 import { type Frontend, isApi, type Service } from "../core/service";
-import type { Answers } from "../core/step";
 import { authorities } from "../security/identities";
-import { offersTls, requiresTls } from "../security/stages";
-import { type ServiceName, servicesIn } from "../services";
+import { offersTls, requiresTls } from "../core/tls-stages";
 import { COMPUTE_ACCOUNT, keystoneUrl, standIn } from "./oslo";
 import { removedServices } from "../core/removal";
 import { vipUrl } from "../core/url";
@@ -70,7 +70,7 @@ export class Registration extends pulumi.ComponentResource {
   }
 
   /** A service's account and endpoints. */
-  of(name: ServiceName): readonly pulumi.Resource[] {
+  of(name: string): readonly pulumi.Resource[] {
     return this.entries.get(name) ?? [];
   }
 

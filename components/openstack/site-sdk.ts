@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import type * as openstack from "@pulumi/openstack";
-import { PACKAGE } from "../core/paths";
+import { PACKAGE } from "../util/paths";
 
 /**
  * The `@pulumi/openstack` that the site's program imports, which may be later than this package's. A provider runs the plugin of

@@ -1,10 +1,9 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
-import { scriptCommand } from "../core/paths";
-import { withMachine } from "../core/step";
-import { quoted } from "../core/text";
-import type { Host } from "../hosts/host";
+import { scriptCommand } from "../util/paths";
+import { quoted } from "../util/text";
+import { type Host, withMachine } from "../core/host";
 import { fixesFromProgram, hasOwnLock, lockFromProgram, prefix, shippedLock } from "./environment";
 
 /** Sends the release's environment to a host. The first copy builds it, on the machine that runs Pulumi. */

@@ -1,11 +1,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud } from "../config";
-import { once } from "../config/once";
+import { once } from "../util/once";
 import { DEBIANS_RELEASE, type Lock, parseLock } from "../config/release";
 import { PATCHED, scriptFile } from "../core/document";
-import { ROOT, scriptFromProgram, scriptPath } from "../core/paths";
-import { digest, MANAGED } from "../core/render";
+import { ROOT, scriptFromProgram, scriptPath } from "../util/paths";
+import { digest, MANAGED } from "../util/render";
 import type { ServiceFile, ServiceFiles } from "../core/service";
 
 /** Where a host has OpenStack's code: in Debian's packages, or in a Python environment beside them. */
@@ -18,6 +18,11 @@ export const ENVIRONMENTS = "/opt/openstack";
 export function hasEnvironment({ release }: Pick<Cloud, "release">): boolean {
   return release !== DEBIANS_RELEASE;
 }
+
+/** The cloud as a service sees it that runs Debian's code beside any release. */
+export const onDebian = once((cloud: Cloud): Cloud =>
+  Object.freeze({ ...cloud, release: DEBIANS_RELEASE }),
+);
 
 export const hasOwnLock = ({ lock, release }: Cloud): boolean => lock?.release === release;
 

@@ -13,7 +13,10 @@ import { issued, selfSigned, type Subject } from "./x509";
 
 /** From a seed and a name to a value. */
 
-export function seedOf(cloud: Pick<Versioned, "security">, name: string): "nextSeed" | "seed" {
+export function seedOf(
+  cloud: Pick<Versioned, "catalogue" | "security">,
+  name: string,
+): "nextSeed" | "seed" {
   return generationOf(cloud, name) > cloud.security.generation ? "nextSeed" : "seed";
 }
 
@@ -24,7 +27,7 @@ export function derivationKey(cloud: Versioned, seeds: StackSecrets, name: strin
   return {
     seed,
     stack: cloud.stack,
-    name: originOf(name),
+    name: originOf(cloud, name),
     version: versionInSeed(cloud, name),
   };
 }

@@ -1,13 +1,13 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type Cloud, loadSecretInputs, type SecretInputs, type StackSecrets } from "../config";
-import { remember } from "../config/once";
-import { findSecret, secretCatalogue } from "../config/secret-names";
+import { remember } from "../util/once";
+import { findSecret, secretsOf } from "../config/secret-names";
 import type { SecretEntry } from "../config/service-options";
 import { derivationKey, derive, seedOf } from "./derive";
 import { sshKeyPair } from "./encodings";
 import { credentialRepository, fernetRepository } from "./repositories";
-import { QUOTED } from "../core/render";
-import { sdk } from "../core/sdk";
+import { QUOTED } from "../util/render";
+import { sdk } from "../util/sdk";
 import { givenSecrets } from "../config/given-secrets";
 import { type Versioned, versionOf, withoutOther } from "./versions";
 
@@ -35,7 +35,7 @@ export class Secrets {
    */
   constructor(
     private readonly cloud: SecretsOf,
-    private readonly inputs: SecretInputs = loadSecretInputs(),
+    private readonly inputs: SecretInputs = loadSecretInputs(cloud.catalogue),
   ) {
     // Each host asks for the secrets of all: to look through the hosts for each would be the third power of their number.
     this.hosts = new Map(cloud.hosts.map((host) => [host.name, host]));
@@ -86,7 +86,7 @@ export class Secrets {
   /** Every secret of this cloud by name, sorted, without certificates. */
   names(): readonly string[] {
     const keys = [...fernetRepository(this.cloud), ...credentialRepository(this.cloud)];
-    return Object.entries(secretCatalogue)
+    return Object.entries(secretsOf(this.cloud.catalogue))
       .filter(([, { given, kind, per }]) => per !== "rotation" && !given && kind !== "certificate")
       .flatMap(([name, { per }]) =>
         per === "host" ? this.members(name).map((host) => `${name}-${host.name}`) : [name],
@@ -104,7 +104,7 @@ export class Secrets {
   }
 
   private entry(name: string): SecretEntry {
-    const entry = findSecret(name, this.hosts);
+    const entry = findSecret(this.cloud.catalogue, name, this.hosts);
     if (entry === undefined) {
       throw new Error(`there is no secret ${name}: add it to its service's options.ts`);
     }
@@ -135,7 +135,7 @@ function pairOf(name: string, family: string): string {
 export function plainSecret(cloud: SecretsOf, secrets: StackSecrets, name: string): string {
   const given = secrets.secrets?.[name];
   if (given !== undefined) return given;
-  const entry = findSecret(name, new Set(cloud.hosts.map((host) => host.name)))!;
+  const entry = findSecret(cloud.catalogue, name, new Set(cloud.hosts.map((host) => host.name)))!;
   if (entry.given)
     throw new Error(
       `expected the secret ${name}, got none. Fix: ./cloud config set secrets.${name}`,
@@ -154,7 +154,7 @@ export function plainSecrets(cloud: SecretsOf, seed: string, nextSeed = seed): M
   const hosts = new Set(cloud.hosts.map((host) => host.name));
   return new Map(
     secrets.names().flatMap((name) => {
-      const entry = findSecret(name, hosts);
+      const entry = findSecret(cloud.catalogue, name, hosts);
 
       return entry && entry.of === undefined
         ? [[name, derive(cloud, { nextSeed, seed }, name, entry)]]

@@ -1,19 +1,22 @@
 import type { Cloud } from "../config";
-import { once } from "../config/once";
-import { findSecret, OTHER, secretCatalogue } from "../config/secret-names";
-import { digest } from "../core/render";
+import { once } from "../util/once";
+import { findSecret, OTHER, secretsOf } from "../config/secret-names";
+import { digest } from "../util/render";
 
 /** What decides a secret's value, besides the seed. Pure, and without a secret. */
 
-export type Versioned = Pick<Cloud, "hosts" | "secretVersions" | "security" | "stack" | "vips">;
+export type Versioned = Pick<
+  Cloud,
+  "catalogue" | "hosts" | "secretVersions" | "security" | "stack" | "vips"
+>;
 
 export const withoutOther = (name: string): string =>
   name.startsWith(OTHER) ? name.slice(OTHER.length) : name;
 
 /** The name that its value is derived from. */
-export function originOf(secret: string): string {
+export function originOf({ catalogue }: Pick<Cloud, "catalogue">, secret: string): string {
   const name = withoutOther(secret);
-  return secretCatalogue[name]?.formOf ?? name;
+  return secretsOf(catalogue)[name]?.formOf ?? name;
 }
 
 /** The name of a secret's value from the other seed. None unless the seed is being changed. */
@@ -23,11 +26,11 @@ export function others({ security }: Pick<Cloud, "security">, name: string): str
 
 /** The number of the seed that it comes from. */
 export function generationOf(
-  { security: { generation, rotation } }: Pick<Cloud, "security">,
+  { catalogue, security: { generation, rotation } }: Pick<Cloud, "catalogue" | "security">,
   name: string,
 ): number {
   if (!rotation) return generation;
-  const hasMoved = rotation === "used" || secretCatalogue[withoutOther(name)]?.early === true;
+  const hasMoved = rotation === "used" || secretsOf(catalogue)[withoutOther(name)]?.early === true;
   return generation + Number(hasMoved !== name.startsWith(OTHER));
 }
 
@@ -53,7 +56,7 @@ export const PER_SEED = 1_000_000;
 
 /** Among those of one seed. */
 export function versionInSeed(cloud: Versioned, secret: string): number {
-  const name = originOf(secret).replace(/^ssh-known-/, "ssh-host-");
+  const name = originOf(cloud, secret).replace(/^ssh-known-/, "ssh-host-");
   const claims = claimsOf(cloud, name);
   if (claims) {
     const hash = digest(JSON.stringify([claims, cloud.security.certificatesUntil]));
@@ -61,7 +64,9 @@ export function versionInSeed(cloud: Versioned, secret: string): number {
   }
   const version = cloud.secretVersions[name];
   // A rotation's key has its number in its name.
-  return version === undefined || findSecret(name, new Set())?.per === "rotation" ? 1 : version;
+  return version === undefined || findSecret(cloud.catalogue, name, new Set())?.per === "rotation"
+    ? 1
+    : version;
 }
 
 /** What plans and hosts know a value by. */

@@ -1,8 +1,8 @@
 import type { Cloud, HostConfig } from "../config";
-import { secret } from "../core/render";
+import { secret } from "../util/render";
 import type { ServiceFiles } from "../core/service";
 import { generationOf, others } from "../secrets/versions";
-import { offersTls } from "./stages";
+import { offersTls } from "../core/tls-stages";
 
 /** Certificates on hosts. Each kind has a CA of its own, so that of a compute host opens no door that is for controllers. */
 export type Identity = "controller" | "host" | "scraper";

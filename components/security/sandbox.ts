@@ -1,9 +1,9 @@
 import type { Cloud } from "../config";
 import { scriptFile } from "../core/document";
-import { lines } from "../core/render";
+import { lines } from "../util/render";
 import type { ServiceFiles } from "../core/service";
 import { PYTHON_TRUST } from "./identities";
-import { offersTls, usesTls } from "./stages";
+import { offersTls, usesTls } from "../core/tls-stages";
 
 /** Lines and files that limit what a unit can do to its host. */
 

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { remember } from "../../components/config/once";
+import { remember } from "../../components/util/once";
 import type { Inputs, Plan, PlanStep, ResourceState } from "../plan";
 import { pulumi } from "../../components/core/pulumi";
 import { CLOUD, withinCloud } from "../../components/core/state";

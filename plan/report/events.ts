@@ -1,6 +1,7 @@
+import type { Catalogue } from "../../components/config/catalogue";
 import { OTHER } from "../../components/config/secret-names";
+import { withDeletedServices } from "../../components/core/removal";
 import type { Impact, Service } from "../../components/core/service";
-import { SERVICES } from "../../components/services";
 import { MEMBER } from "../../components/hosts/members";
 import { secretsIn } from "../../components/core/document";
 import { documentOf, nameOf, type Plan } from "../plan";
@@ -41,25 +42,33 @@ export type Effect = Pick<Event, "what" | "how" | "notice"> &
     readonly first?: true;
   };
 
-export function eventsOf(plan: Plan, changes: readonly Change[] = changesOf(plan)): Event[] {
+export function eventsOf(
+  catalogue: Catalogue,
+  plan: Plan,
+  changes: readonly Change[] = changesOf(plan),
+): Event[] {
+  const { services } = withDeletedServices(
+    catalogue,
+    plan.steps.flatMap(({ oldState }) => oldState ?? []),
+  );
   const files = changedFiles(changes);
   const installs = installsOf(plan);
-  const alone = servicesOnOneHost(installs);
-  const ended = switchedOff(installs, changes);
-  const move = moveOf(changes);
+  const alone = servicesOnOneHost(services, installs);
+  const ended = switchedOff(services, installs, changes);
+  const move = moveOf(services, changes);
   const found = changes.flatMap((change) =>
     [
-      ...removals(change, changes, ended),
+      ...removals(services, change, changes, ended),
       ...(
         halts(change, move) ??
-        restarts(change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>())
+        restarts(services, change, files.get(change.host ?? "") ?? new Map<string, ChangedFile>())
       ).map((effect) =>
         alone.has(change.component) && effect.turns ? { ...effect, ...NO_OTHER_HOST } : effect,
       ),
       ...clusterEvents(change),
       ...otherUpdates(change),
       ...rotations(change),
-      ...packageUpdates(change, changes),
+      ...packageUpdates(services, change, changes),
       ...restores(change, changes),
       ...securitySteps(change),
       ...releaseEffects(change, move),
@@ -101,7 +110,12 @@ function installsOf({ steps }: Plan): Installs {
 
 // ---- What is replaced or removed --------------------------------------------------------------------------------
 
-function removals(change: Change, changes: readonly Change[], ended: readonly Service[]): Effect[] {
+function removals(
+  services: readonly Service[],
+  change: Change,
+  changes: readonly Change[],
+  ended: readonly Service[],
+): Effect[] {
   const { deletedWith, host, name, op, type } = change;
   if (op === "create" || op === "update")
     return isDrain(change) ? [change.component === "ceph" ? EMPTIED : DRAINED] : [];
@@ -154,10 +168,14 @@ function removals(change: Change, changes: readonly Change[], ended: readonly Se
   if (change.forgotten && becomesAbsent(host, changes)) return [ABSENT];
   // The service comes back.
   if (change.before?.step.stage === "stop") return [];
-  const removed = removedService(change, changes);
+  const removed = removedService(services, change, changes);
   // Its component and its account need no line: the account stays.
   if (removed) return change.before ? stopping(removed) : [];
-  const off = ended.find((each) => each.name === change.before?.step.service);
+  // A site's also stops on single hosts.
+  const stopped = services.filter(
+    (each) => ended.includes(each) || (each.layer === "site" && hasStop(each)),
+  );
+  const off = stopped.find((each) => each.name === change.before?.step.service);
   if (off) {
     const notice = off.removal?.notice ?? "everyone who relies on it. Its files and data stay";
     return [{ what: off.name, how: "stops", notice, loses: "control" }];
@@ -176,29 +194,41 @@ function removals(change: Change, changes: readonly Change[], ended: readonly Se
 }
 
 /** The service that a deleted resource belongs to, if the cloud loses that service: it leaves Keystone's catalogue. */
-function removedService({ before, name }: Change, changes: readonly Change[]): Service | undefined {
+function removedService(
+  services: readonly Service[],
+  { before, name }: Change,
+  changes: readonly Change[],
+): Service | undefined {
   const own = before?.step.service ?? name.replace(ACCOUNT, "");
   const leaves = changes.some(
     (each) => each.op === "delete" && each.name === `registration-service-${own}`,
   );
-  return leaves ? SERVICES.find((each) => each.name === own) : undefined;
+  return leaves ? services.find((each) => each.name === own) : undefined;
 }
 
 /** The services that no host has any longer, and of which `up` stops something. */
-function switchedOff(installs: Installs, changes: readonly Change[]): Service[] {
-  return SERVICES.filter(
-    ({ name, ownUnits = [], removal, units = [] }) =>
-      (removal !== undefined || units.length + ownUnits.length > 0) &&
-      !installs.some(({ service }) => service === name) &&
-      changes.some(
-        ({ before }) => before?.step.service === name && before.step.stage === "install",
-      ),
-  );
+function switchedOff(
+  services: readonly Service[],
+  installs: Installs,
+  changes: readonly Change[],
+): Service[] {
+  return services
+    .filter(hasStop)
+    .filter(
+      ({ name }) =>
+        !installs.some(({ service }) => service === name) &&
+        changes.some(
+          ({ before }) => before?.step.service === name && before.step.stage === "install",
+        ),
+    );
 }
 
-function stopping({ name, panels }: Service): Effect[] {
-  const notice =
-    "everyone who uses it. Its data and its account stay, for the day it is in `services` again";
+function hasStop({ ownUnits = [], removal, units = [] }: Service): boolean {
+  return removal !== undefined || units.length + ownUnits.length > 0;
+}
+
+function stopping({ layer, name, panels }: Service): Effect[] {
+  const notice = `everyone who uses it. Its data and its account stay, for the day it is in \`${layer === "site" ? "extensions" : "services"}\` again`;
   const dashboard = {
     what: "Apache",
     how: "restarts",
@@ -272,22 +302,26 @@ function changedFiles(changes: readonly Change[]): Map<string, Map<string, Chang
 }
 
 /** Services whose restarts count on other hosts, and that have none. */
-function servicesOnOneHost(installs: Installs): Set<string> {
+function servicesOnOneHost(services: readonly Service[], installs: Installs): Set<string> {
   const hosts = ({ name }: Service): number =>
     new Set(installs.filter(({ service }) => service === name).map(({ host }) => host)).size;
   return new Set(
-    SERVICES.filter((each) => each.mode === "active/active" && hosts(each) === 1).map(
-      ({ name }) => name,
-    ),
+    services
+      .filter((each) => each.mode === "active/active" && hosts(each) === 1)
+      .map(({ name }) => name),
   );
 }
 
 const NO_OTHER_HOST = { notice: "all who use it: no other host takes over", apiCallsMayFail: true };
 
-function restarts({ after, op }: Change, files: ReadonlyMap<string, ChangedFile>): Effect[] {
+function restarts(
+  services: readonly Service[],
+  { after, op }: Change,
+  files: ReadonlyMap<string, ChangedFile>,
+): Effect[] {
   // What runs for the first time interrupts nothing.
   if (!after || op !== "update") return [];
-  const service = SERVICES.find(({ name }) => name === after.step.service);
+  const service = services.find(({ name }) => name === after.step.service);
   return (service?.impacts ?? [])
     .filter(({ stage = "start" }) => stage === after.step.stage)
     .filter((each) => [...files].some(([path, file]) => isFor(each, path) && isRead(each, file)))

@@ -1,15 +1,18 @@
 import { type Change, changesOf, compare, type SecretChange } from "./changes";
 import { type Event, eventsOf } from "./events";
+import type { Catalogue } from "../../components/config/catalogue";
 import { unbundled } from "../bundles";
 import { type Diagnostic, nameOf, type Plan } from "../plan";
 import type { violations } from "../../components/guards/rules";
-import { plural } from "../../components/core/text";
+import { plural } from "../../components/util/text";
 import { code, type Diff, fenced, html } from "./text";
 
 /** A plan as the comment of a pull request: dangers first, then what changes, within a limit. Pure. */
 
 export interface ReportOptions {
   readonly stack: string;
+  /** With the stack's extensions. */
+  readonly catalogue: Catalogue;
   /** Bytes. Default 60,000: GitHub takes 65,536 characters, GitLab 1,000,000. */
   readonly limit?: number | undefined;
   /** Lines that say what was compared with what. */
@@ -30,7 +33,7 @@ export function report(resources: Plan, options: ReportOptions): string {
   const plan = unbundled(resources);
   const { limit = DEFAULT_LIMIT } = options;
   const changes = changesOf(plan);
-  const events = eventsOf(plan, changes);
+  const events = eventsOf(options.catalogue, plan, changes);
   let text = "";
   for (const lines of DIFF_LINES) {
     text = render(plan, changes, events, options, lines);

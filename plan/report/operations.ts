@@ -1,6 +1,6 @@
-import { plural, some } from "../../components/core/text";
+import type { Service } from "../../components/core/service";
+import { plural, some } from "../../components/util/text";
 import { RECORD } from "../../components/operations/updates/updates";
-import { SERVICES } from "../../components/services";
 import type { Change } from "./changes";
 import type { Effect } from "./events";
 
@@ -22,6 +22,7 @@ function isFresh(host: string | undefined, changes: readonly Change[]): boolean 
 }
 
 export function packageUpdates(
+  all: readonly Service[],
   { after, before, host }: Change,
   changes: readonly Change[],
 ): Effect[] {
@@ -29,7 +30,7 @@ export function packageUpdates(
   if (text === undefined || text === before?.files?.[RECORD]?.content || isFresh(host, changes))
     return [];
   const { closes, packages, reboot, replaced, restarts } = after!.params as unknown as Recorded;
-  const services = SERVICES.filter(({ name }) => restarts.includes(name));
+  const services = all.filter(({ name }) => restarts.includes(name));
   const impacts = services.flatMap((each) => each.impacts);
   const moves = services.some(({ operations }) => operations?.update?.movesServers);
   const common = { first: true, turns: true } as const;

@@ -1,10 +1,9 @@
 import { changedVersions } from "../../components/config/release";
 import { MOVE_STAGES, type StepDocument } from "../../components/core/document";
 import type { Service } from "../../components/core/service";
-import { some } from "../../components/core/text";
+import { some } from "../../components/util/text";
 import type { Direction } from "../../components/release/history";
 import { FINAL_NOTICE, haltsOf, moveNotice, switchOrder } from "../../components/release/upgrade";
-import { SERVICES } from "../../components/services";
 import type { Change } from "./changes";
 import type { Effect } from "./events";
 
@@ -17,13 +16,13 @@ export interface Move {
   readonly order: readonly Service[];
 }
 
-export function moveOf(changes: readonly Change[]): Move | undefined {
+export function moveOf(services: readonly Service[], changes: readonly Change[]): Move | undefined {
   const { after, before } =
     changes.find(({ name }) => name.startsWith("keystone-bootstrap-")) ?? {};
   const [from, to] = [before?.params?.release, after?.params?.release];
   if (typeof from !== "string" || typeof to !== "string" || from === to) return undefined;
   const direction = to > from ? "forward" : "back";
-  const changed = SERVICES.filter(({ name }) =>
+  const changed = services.filter(({ name }) =>
     changes.some((each) => each.after?.step.service === name),
   );
   return { from, to, direction, order: switchOrder(changed, direction) };

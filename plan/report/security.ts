@@ -1,5 +1,5 @@
 import type { Cloud } from "../../components/config";
-import { ROTATION_STEPS, TLS_STEPS } from "../../components/security/stages";
+import { ROTATION_STEPS, TLS_STEPS } from "../../components/core/tls-stages";
 import type { Change } from "./changes";
 import type { Effect } from "./events";
 

@@ -1,5 +1,5 @@
 import { createTwoFilesPatch, OMIT_HEADERS } from "diff";
-import { remember } from "../../components/config/once";
+import { remember } from "../../components/util/once";
 
 /** Unified diffs, and text that is safe in Markdown. Pure. */
 

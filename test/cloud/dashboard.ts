@@ -7,7 +7,7 @@ import puppeteer, { type Browser, type CookieData, type Page } from "puppeteer-c
 import { program } from "../../tools/program";
 import { stackCloud } from "../../cli/project/stack";
 import { dashboardUrl } from "../../components/core/url";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { stackOutputs } from "../../cli/project/state";
 
 /**

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { createInterface } from "node:readline";
 import { openLab, vipHolder } from "../support/lab";
 import { program } from "../../tools/program";
-import { ROOT } from "../../components/core/paths";
+import { ROOT } from "../../components/util/paths";
 
 /**
  * ./cloud run npx tsx test/cloud/demo.ts: record docs/demo.svg. It deploys the lab `dev`, boots a server, switches off the controller with the public

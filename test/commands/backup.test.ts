@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import test from "ava";
-import { Repository } from "../../components/access/repository";
+import { Repository } from "../../components/operations/backup/client";
 import { checkBackup } from "../../components/guards/restore";
 import { CONTROL_PLANE } from "../../components/operations/backup/repository";
 import { parsedCloud } from "../fixtures/config/fixtures";

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { collect, type Outcome } from "../../components/core/process";
+import { collect, type Outcome } from "../../components/util/process";
 import { readStackFile } from "../fixtures/config/fixtures";
 import { Project } from "../engine/support/engine";
 

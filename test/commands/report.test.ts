@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { BUILT_IN } from "../../components/services";
 import { changesOf } from "../../plan/report/changes";
 import { eventsOf } from "../../plan/report/events";
 import { report } from "../../plan/report/markdown";
@@ -53,7 +54,7 @@ function on(hosts: readonly string[], ...steps: readonly string[]): string[] {
 
 /** What has to hold of every report, and the text of this one as it was read by a person. */
 function checked(t: ExecutionContext, plan: Plan, name: string): string {
-  const text = report(plan, { stack: STACK });
+  const text = report(plan, { catalogue: BUILT_IN, stack: STACK });
   t.true(Buffer.byteLength(text) <= 60_000);
   t.deepEqual(
     changesOf(plan)
@@ -81,7 +82,7 @@ test.serial(
     });
     t.deepEqual(changed(plan), on(CONTROLLERS, "haproxy-configure", "haproxy-start"));
     t.deepEqual(
-      eventsOf(plan).map(({ apiCallsMayFail, hosts, how, what }) => ({
+      eventsOf(BUILT_IN, plan).map(({ apiCallsMayFail, hosts, how, what }) => ({
         apiCallsMayFail,
         hosts,
         how,
@@ -104,15 +105,20 @@ test.serial("a secret in a new version: by its number, on every host that uses i
   );
   const text = checked(t, plan, "secret-version");
   t.regex(text, /secret `keystone-db`: version 1 to 2/);
-  t.true(eventsOf(plan).some(({ how, what }) => how === "reloads" && what === "Keystone"));
+  t.true(
+    eventsOf(BUILT_IN, plan).some(({ how, what }) => how === "reloads" && what === "Keystone"),
+  );
 });
 
 test.serial("a rotation of token keys restarts nothing", async (t) => {
   const plan = await planOf((options) => {
     set(options, "keystone.fernet", { version: 2 });
   });
-  t.deepEqual(eventsOf(plan), []);
-  t.regex(report(plan, { stack: STACK }), /### Nothing restarts, moves or is removed/);
+  t.deepEqual(eventsOf(BUILT_IN, plan), []);
+  t.regex(
+    report(plan, { catalogue: BUILT_IN, stack: STACK }),
+    /### Nothing restarts, moves or is removed/,
+  );
 });
 
 test.serial(
@@ -165,7 +171,7 @@ test.serial("an absent host has one row, which warns about its servers", async (
   const plan = await planOf((options) => {
     set(options, "hosts[4].state", "absent");
   });
-  const text = report(plan, { stack: STACK });
+  const text = report(plan, { catalogue: BUILT_IN, stack: STACK });
   t.regex(text, /the host.*is marked absent.*cmp2.*be evacuated/);
   t.notRegex(text, /is left as it is/);
 });
@@ -174,7 +180,7 @@ test.serial("instance HA that is switched off has one row, which says that it st
   const plan = await planOf((options) => {
     set(options, "instanceHa.enabled", false);
   });
-  const text = report(plan, { stack: STACK });
+  const text = report(plan, { catalogue: BUILT_IN, stack: STACK });
   t.is(text.match(/`instance-ha` stops/g)?.length, 1);
   t.notRegex(text, /is left as it is/);
 });
@@ -183,7 +189,7 @@ test.serial("a drained compute host: nothing of it is left behind", async (t) =>
   const plan = await planOf((options) => {
     set(options, "hosts[4].state", "drained");
   });
-  const text = report(plan, { stack: STACK });
+  const text = report(plan, { catalogue: BUILT_IN, stack: STACK });
   t.regex(text, /the host.*is drained/);
   t.notRegex(text, /is left as it is/);
 });
@@ -220,7 +226,7 @@ test.serial(
       await other.configure(stackFileText(committed));
       const plan = compare(before, await other.preview());
       t.deepEqual(changed(plan), on(CONTROLLERS, "rabbitmq-start"));
-      t.deepEqual(eventsOf(plan), []);
+      t.deepEqual(eventsOf(BUILT_IN, plan), []);
       checked(t, plan, "script");
     } finally {
       other.close();

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { parseLock } from "../../components/config/release";
-import { scriptPath } from "../../components/core/paths";
+import { scriptPath } from "../../components/util/paths";
 import { added, edited, EXAMPLE } from "../fixtures/config/spellings";
 import { Site } from "../unit/support/site";
 

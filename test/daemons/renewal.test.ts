@@ -4,12 +4,13 @@ import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { openssl } from "../../cli/commands/certificate";
 import { acmeSecret } from "../../components/config/given-secrets";
+import { service } from "../../components/core/catalogue";
 import { RUNNER } from "../../components/core/document";
 import { taskDocument } from "../../components/core/jobs";
 import { stopContent } from "../../components/core/removal";
 import { tlsKey } from "../../components/secrets";
 import { issued, selfSigned } from "../../components/secrets/x509";
-import { service } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import { type Options, parsedCloud, SEED } from "../fixtures/config/fixtures";
 import { development } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
@@ -268,7 +269,11 @@ test.serial("without tls.acme, the stack's certificate returns and the job ends"
   second.image.must("touch /run/units/openstack-job-acme.service.failed");
   const { cloud } = manual;
   const host = cloud.hosts[1]!;
-  const { directories, params = {}, script = [] } = stopContent(service("acme"), cloud, host);
+  const {
+    directories,
+    params = {},
+    script = [],
+  } = stopContent(service(BUILT_IN, "acme"), cloud, host);
   const task = { params, scripts: [script].flat(), service: "acme", stage: "stop", timeout: 100 };
   second.image.must(
     RUNNER,

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { dropInPath } from "../../components/core/render";
+import { dropInPath } from "../../components/util/render";
 import { development } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { RUNNER, scriptFile } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
-import { APT_SCRIPTS, aptOptions, aptParams } from "../../components/operations/updates/apt";
+import { APT_SCRIPTS, aptOptions, aptParams } from "../../components/hosts/base/apt";
 import { Image } from "../unit/support/image";
 import { step } from "../unit/support/runner";
 

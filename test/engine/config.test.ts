@@ -54,9 +54,10 @@ class EngineSite extends Site {
   program(args: string): void {
     this.write(
       `const config = require(${JSON.stringify(path.join(REPOSITORY, "components/config"))});
+      const { BUILT_IN } = require(${JSON.stringify(path.join(REPOSITORY, "components/services"))});
       const pulumi = require("@pulumi/pulumi");
-      config.loadCloud(${args});
-      const loaded = { cloud: config.loadCloud(${args}), secrets: config.loadStackSecrets() };
+      config.loadCloud(BUILT_IN, ${args});
+      const loaded = { cloud: config.configurationOf(config.loadCloud(BUILT_IN, ${args})), secrets: config.loadStackSecrets(BUILT_IN) };
       require("node:fs").writeFileSync("loaded.json", JSON.stringify(loaded));`,
       "main.js",
     );

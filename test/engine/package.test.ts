@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import manifest from "../../package.json";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { programOfGuide, Site } from "../support/site";

@@ -1,7 +1,7 @@
 import test from "ava";
 import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/drift/cloud";
 import { previewPlan } from "../../cli/operations/drift/repair";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { CLOUD } from "../../components/core/state";
 import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";

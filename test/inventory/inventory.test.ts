@@ -11,7 +11,7 @@ import { type Options, stackFileText, SEED } from "../fixtures/config/fixtures";
 import { initialState, machineState, type Residue } from "../cloud/support/machine";
 import { FAULTS, PREFIX, written } from "./faults";
 import { Machines } from "./support/machines";
-import { ROOT, cloudFolder } from "../../components/core/paths";
+import { ROOT, cloudFolder } from "../../components/util/paths";
 
 /**
  * The inventory backend, with the lab hosts of another stack as bare metal. The tests build on each other: the precheck

@@ -5,8 +5,8 @@ import type { AddressInfo } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import ava, { type ExecutionContext } from "ava";
-import { PACKAGE } from "../../components/core/paths";
-import { collect } from "../../components/core/process";
+import { PACKAGE } from "../../components/util/paths";
+import { collect } from "../../components/util/process";
 import { CommandLines, machineState, type Residue } from "../cloud/support/machine";
 import {
   BMC_PASSWORD,

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { scriptPath } from "../../components/core/paths";
+import { scriptPath } from "../../components/util/paths";
 import { temporaryFolder } from "../unit/support/runner";
 import { output } from "./support/tiny-lab";
 

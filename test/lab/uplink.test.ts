@@ -1,5 +1,5 @@
 import test from "ava";
-import { scriptPath } from "../../components/core/paths";
+import { scriptPath } from "../../components/util/paths";
 import { output } from "./support/tiny-lab";
 
 // lab.uplink on a simulated machine, whose default route leads to the namespace "world". No packet leaves these namespaces.

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from "ava";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { Site } from "../support/site";
 
 // docs/package.md as a site follows it: npm installs the package into an empty folder, and plain pulumi builds a real lab.

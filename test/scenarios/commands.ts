@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import test from "ava";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { printed, run } from "../support/lab";
 import { site, sql } from "./support/lab";
 

@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import test from "ava";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { dashboardUrl } from "../../components/core/url";
 import { visit } from "../cloud/dashboard";
 import { keptServer, tenant } from "../support/kept";

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import test from "ava";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { machineState, type Residue } from "../cloud/support/machine";
 import { run } from "../support/lab";
 import { site } from "./support/lab";

@@ -1,5 +1,5 @@
 import test from "ava";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { hostOf, readNote, writeNote } from "../sites/support/site";
 import { moveTo } from "../support/kept";
 import { power, printed, run } from "../support/lab";

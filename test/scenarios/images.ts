@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { named } from "../sites/support/site";
 import { printed, run } from "../support/lab";
 import { address, need, site, until, withServices } from "./support/lab";

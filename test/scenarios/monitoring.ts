@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import test from "ava";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { launchBrowser } from "../cloud/dashboard";
 import { power, printed, sleep } from "../support/lab";
 import { CONTROLLERS, need, site, until, untilRecovered } from "./support/lab";

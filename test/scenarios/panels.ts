@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Page } from "puppeteer-core";
 import type { Json } from "../../components/access/openstack";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { dashboardUrl } from "../../components/core/url";
 import { launchBrowser, logIn } from "../cloud/dashboard";
 import { need, site, until, withPrivateCa, withServices } from "./support/lab";

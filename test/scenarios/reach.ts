@@ -1,6 +1,6 @@
 import test from "ava";
+import { servicesIn } from "../../components/core/catalogue";
 import type { Frontend } from "../../components/core/service";
-import { servicesIn } from "../../components/services";
 import { site } from "./support/lab";
 import { reach } from "./support/reach";
 

@@ -1,7 +1,7 @@
 import test from "ava";
 import { stackSecrets } from "../../cli/project/state";
 import { OpenStack, tokenRequest } from "../../components/access/openstack";
-import { grouped } from "../../components/core/text";
+import { grouped } from "../../components/util/text";
 import { plainSecret } from "../../components/secrets";
 import { named } from "../sites/support/site";
 import { keptServer, tenant } from "../support/kept";

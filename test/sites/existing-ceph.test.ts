@@ -1,6 +1,6 @@
 import test from "ava";
 import { eventually, type Json } from "../../components/access/openstack";
-import { uuidFor } from "../../components/core/render";
+import { uuidFor } from "../../components/util/render";
 import { Cluster } from "../storage/support/cluster";
 import { planOf } from "../unit/support/plan";
 import { bootIn, hostOf, readNote, Site, smallSite, tenant, writeNote } from "./support/site";

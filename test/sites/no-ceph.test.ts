@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import type { Page } from "puppeteer-core";
 import { ignoring, type Thing } from "../../components/access/openstack";
-import { cloudFolder } from "../../components/core/paths";
+import { cloudFolder } from "../../components/util/paths";
 import { launchBrowser } from "../cloud/dashboard";
 import { power, untilHealthy } from "../support/lab";
 import {

@@ -1,8 +1,9 @@
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
+import { servicesIn } from "../../components/core/catalogue";
 import { plainSecrets } from "../../components/secrets";
+import { BUILT_IN } from "../../components/services";
 import { parsedCloud, readStackFile, set, type Options, SEED } from "../fixtures/config/fixtures";
-import { SERVICES, servicesIn } from "../../components/services";
 import { eventually } from "../../components/access/openstack";
 import { nameOf } from "../../plan/plan";
 import { Project, tellTales, type Outcome } from "../engine/support/engine";
@@ -239,7 +240,7 @@ test.serial(
     // Those of services that controllers alone do not have are nowhere, nor is what hypervisors are asked with, nor the key of a
     // certificate that there is none of, nor those of ACME and of the monitoring.
     const names = new Set(servicesIn(cloud).map(({ name }) => name));
-    const others = SERVICES.filter(({ name }) => !names.has(name)).map(({ name }) => name);
+    const others = BUILT_IN.services.filter(({ name }) => !names.has(name)).map(({ name }) => name);
     const isAbsent = (name: string): boolean =>
       ["acme-account", "libvirt-fence", "monitoring", "ssh-nova", "tls-public"].includes(name) ||
       others.some((other) => name === other || name.startsWith(`${other}-`));

@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { ownEnvironment } from "../../cli/project/room";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { finish, until } from "../unit/support/runner";
 import { keyOf, Machines } from "./support/machines";
 import type { HostPlan, Plan } from "./support/steps";

@@ -5,13 +5,13 @@ import { parseArgs } from "node:util";
 import type { Cloud } from "../../components/config";
 import { eventually, type OpenStack, tokenRequest } from "../../components/access/openstack";
 import { onHost } from "../../components/access/ssh";
-import { collect } from "../../components/core/process";
+import type { Outputs } from "../../components/core/outputs";
+import { collect } from "../../components/util/process";
 import { stretched } from "../../components/core/time";
 import { healthWithin, problems } from "../../components/guards/health";
 import { stackCloud } from "../../cli/project/stack";
-import { ROOT, scriptPath } from "../../components/core/paths";
+import { ROOT, scriptPath } from "../../components/util/paths";
 import { stackOutputs } from "../../cli/project/state";
-import { type Outputs } from "../../components/core/outputs";
 
 /** A deployed lab for benches and tests: its hosts, their power, and clients that send requests all the time. */
 

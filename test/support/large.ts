@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { linkProject, ownEnvironment } from "../../cli/project/room";
 import type { Cloud } from "../../components/config";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { sshKeyPair } from "../../components/secrets";
 import { type Options, parsedCloud, SEED, stackFileText } from "../fixtures/config/fixtures";
 

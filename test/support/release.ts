@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 
 /** Writes a commit of this repository to a folder, and installs the packages of its lock file. A shallow clone lacks the commit. */
 export function checkOut(commit: string, folder: string): void {

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { PACKAGE } from "../../components/core/paths";
-import { collect } from "../../components/core/process";
+import { PACKAGE } from "../../components/util/paths";
+import { collect } from "../../components/util/process";
 
 /** An empty folder outside the checkout, with a state and a passphrase of its own, as a site begins. */
 export class Site {

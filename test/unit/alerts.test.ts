@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import test from "ava";
 import { stringify } from "yaml";
 import { alertsOf, ruleGroups } from "../../components/operations/prometheus/rules";
-import { SERVICES } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { room } from "./support/runner";
@@ -84,13 +84,13 @@ const CASES: Record<string, string[]> = {
   AlertsNotDelivered: ["alertmanager_notifications_failed_total{} 4 4+1"],
 };
 
-const { groups } = ruleGroups(parsedCloud(development.options, "dev"), SERVICES) as {
+const { groups } = ruleGroups(parsedCloud(development.options, "dev"), BUILT_IN.services) as {
   groups: { rules: { alert: string }[] }[];
 };
 
 test("each alert has a case", (t) => {
   t.deepEqual(
-    alertsOf(SERVICES).map(({ name }) => name),
+    alertsOf(BUILT_IN.services).map(({ name }) => name),
     Object.keys(CASES),
   );
 });

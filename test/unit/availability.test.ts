@@ -1,6 +1,6 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
-import { requiresTls } from "../../components/security/stages";
+import { requiresTls } from "../../components/core/tls-stages";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { alone, clouds } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";

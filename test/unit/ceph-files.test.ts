@@ -1,6 +1,6 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
-import { uuidFor } from "../../components/core/render";
+import { uuidFor } from "../../components/util/render";
 import { alone, clouds, development, five } from "./support/clouds";
 import {
   cloudOf,

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
 import { RUNNER } from "../../components/core/document";
-import { COMMON_NAMESPACES } from "../../components/core/options";
 import { keyParams } from "../../components/openstack/keystone/keys";
+import { COMMON_NAMESPACES } from "../../components/release/validator";
 import { filesOnly, hostImage, labHost, stdin } from "../daemons/support/planned";
 import { development, five, type SnapshotCloud } from "./support/clouds";
 import type { Image, Said } from "./support/image";

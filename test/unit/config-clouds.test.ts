@@ -1,6 +1,7 @@
 import test from "ava";
 import fc from "fast-check";
 import { ConfigError, hostsWith, type NetworkName, resolveSource } from "../../components/config";
+import { BUILT_IN } from "../../components/services";
 import {
   type Options,
   parsedCloud,
@@ -205,7 +206,7 @@ function remarks(options: Options): readonly string[] {
   return mistakes.length > 0
     ? mistakes
     : resolveSource(
-        { raw: options, mistakes: [] },
+        { catalogue: BUILT_IN, raw: options, mistakes: [] },
         { project: "openstack-ha", stack: "dev" },
       ).warnings.filter((line) => line.startsWith("openstack-ha:hosts:"));
 }

@@ -10,6 +10,7 @@ import type { Path } from "../../components/config/tree";
 import { keyOf } from "../../components/guards/precheck";
 import { parseFacts } from "../../components/guards/precheck/facts";
 import { wanted } from "../../components/guards/precheck/gather";
+import { BUILT_IN } from "../../components/services";
 import { type Options, optionsOf, parsedCloud, project, set } from "../fixtures/config/fixtures";
 import { added, type Edit, edited, EXAMPLE, SAME, SAME_HOSTS } from "../fixtures/config/spellings";
 import { development } from "./support/clouds";
@@ -23,7 +24,10 @@ const names = { project, stack: "dev" };
 const CLEAN = { cloud: parsedCloud(optionsOf(EXAMPLE), "dev"), warnings: [] };
 
 function resolved({ folder }: Site): Resolved {
-  return resolveSource(withFiles(readStackFile(folder, names)!.options, folder), names);
+  return resolveSource(
+    withFiles(BUILT_IN, readStackFile(BUILT_IN, folder, names)!.options, folder),
+    names,
+  );
 }
 
 const [STACK, HOSTS] = splitHosts(EXAMPLE);
@@ -51,7 +55,11 @@ test("the same cloud: saved on Windows", (t) => {
 test("every option takes the other spellings of its type", (t) => {
   const visit = (schema: JsonSchema, path: Path): void => {
     const reads = (given: unknown, meant: unknown): void => {
-      t.deepEqual(respellAt(path, given, { mistakes: [], warnings: [] }), meant, path.join());
+      t.deepEqual(
+        respellAt(BUILT_IN, path, given, { mistakes: [], warnings: [] }),
+        meant,
+        path.join(),
+      );
     };
     if (schema.type === "integer" || schema.type === "number") reads("12", 12);
     if (schema.type === "boolean") reads("No", false);
@@ -65,7 +73,7 @@ test("every option takes the other spellings of its type", (t) => {
       visit(inner, [...path, name]);
     }
   };
-  visit(acceptedSchema(), []);
+  visit(acceptedSchema(BUILT_IN), []);
 });
 
 const nested = [...Array(9).keys()].map((i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);
@@ -185,7 +193,7 @@ test.serial("names reach fencing and the precheck, with warnings", async (t) => 
   const options = optionsOf(text);
   t.is(sshConfig(cloud, "/").match(/^Host ctl1 ctl1\.dc\.example\.org\b/gm)?.length, 2);
   t.regex(wanted(cloud, cloud.hosts[1]!), /^NAMES=\('?ctl1-ipmi.example.org'?\)$/m);
-  t.is(keyOf(withFiles(options))("hosts[ctl1].bmc"), "openstack-ha:hosts[0].bmc");
+  t.is(keyOf(withFiles(BUILT_IN, options))("hosts[ctl1].bmc"), "openstack-ha:hosts[0].bmc");
   t.is(parseFacts("@@ hostname\nctl1.dc.example.org\n@@ end\n", 0).hostname, "ctl1");
 
   set(options, "secrets", {

@@ -3,6 +3,7 @@ import * as path from "node:path";
 import test from "ava";
 import { resolveSource, withFiles } from "../../components/config";
 import type { FORMER } from "../../components/config/former";
+import { BUILT_IN } from "../../components/services";
 import { type Options, project, readStackFile, set } from "../fixtures/config/fixtures";
 import { planOf, stepsOf } from "./support/plan";
 
@@ -18,7 +19,7 @@ function stack(name: string, changes: Options = {}): Options {
 }
 
 function resolved(options: Options): ReturnType<typeof resolveSource> {
-  return resolveSource(withFiles(options, ROOT), { project, stack: "dev" });
+  return resolveSource(withFiles(BUILT_IN, options, ROOT), { project, stack: "dev" });
 }
 
 const warned = (options: Options): string[] =>

@@ -26,6 +26,7 @@ import {
   parseCidr,
 } from "../../components/config/network";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
+import { BUILT_IN } from "../../components/services";
 import { stackFileSchema } from "../../tools/config-schema";
 import {
   mistakeFixtures,
@@ -52,8 +53,8 @@ function mistakesIn(options: unknown, folder = ROOT): readonly string[] {
   try {
     const isMap = typeof options === "object" && options !== null;
     const source = isMap
-      ? withFiles(options as Options, folder)
-      : { raw: options as Options, mistakes: [] };
+      ? withFiles(BUILT_IN, options as Options, folder)
+      : { catalogue: BUILT_IN, raw: options as Options, mistakes: [] };
     parseSource(source, names);
     return [];
   } catch (error) {
@@ -208,7 +209,7 @@ test("five controllers outlive the loss of a rack of two, not of three", (t) => 
   set(options, "hosts[5]", { name: "cmp2", id: 22, roles: ["compute"], failureDomain: "rack3" });
   t.deepEqual(mistakesIn(options), []);
   set(options, "hosts[4].failureDomain", "rack1");
-  t.deepEqual(resolveSource(withFiles(options), { project, stack: "dev" }).warnings, [
+  t.deepEqual(resolveSource(withFiles(BUILT_IN, options), { project, stack: "dev" }).warnings, [
     "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
       "Fix: place at most 2 in one failure domain. If there is only one, set it for all hosts",
   ]);
@@ -296,7 +297,7 @@ test("a certificate is for the name that clients use", (t) => {
   const files = { "a.pem": FIVE };
   const own = { certificate: "a.pem", authority: "a.pem" };
   const good = withTls(t, files, { ...own, name: "cloud.north.example" });
-  t.deepEqual(parseSource(withFiles(good.stack, good.folder), names).tls, {
+  t.deepEqual(parseSource(withFiles(BUILT_IN, good.stack, good.folder), names).tls, {
     authority: FIVE,
     certificate: FIVE,
     name: "cloud.north.example",
@@ -362,7 +363,10 @@ function withFile(
 
 test("hosts in a file of their own give the same cloud", (t) => {
   const { stack, folder } = withFile(t);
-  t.deepEqual(parseSource(withFiles(stack, folder), names), parsedCloud(example(), "dev"));
+  t.deepEqual(
+    parseSource(withFiles(BUILT_IN, stack, folder), names),
+    parsedCloud(example(), "dev"),
+  );
 });
 
 test("mistakes in the file are told by its name and the key there, with the words of the stack's file", (t) => {
@@ -446,12 +450,12 @@ test("every option is described, and a default in words is the default in fact",
       walk({ description: "an item", ...node.items }, `${path}[]`);
     }
   };
-  walk({ description: "all", ...jsonSchema() }, "");
+  walk({ description: "all", ...jsonSchema(BUILT_IN) }, "");
   t.true(options > 70, `${options} options with a default`);
 });
 
 test("what a lab sets differently has another default elsewhere, and is described", (t) => {
-  const properties = jsonSchema().properties ?? {};
+  const properties = jsonSchema(BUILT_IN).properties ?? {};
   const lab = withLabDefaults({}) as Record<string, Record<string, unknown>>;
   for (const [option, value] of Object.entries(LAB_DEFAULTS)) {
     const [block = "", name = ""] = option.split(".");
@@ -493,12 +497,12 @@ test.before(async () => {
 
 test.serial("loadCloud reads the stack, and leaves other namespaces alone", (t) => {
   setStack({ ...validOptions(), seed: SEED }, ["seed"]);
-  t.deepEqual(loadCloud(), parsedCloud({ ...validOptions(), seed: SEED }, "dev"));
+  t.deepEqual(loadCloud(BUILT_IN), parsedCloud({ ...validOptions(), seed: SEED }, "dev"));
 });
 
 test.serial("loadCloud sees options that pulumi.Config would not", (t) => {
   setStack({ ...validOptions(), galeraa: {} });
-  t.throws(loadCloud, {
+  t.throws(() => loadCloud(BUILT_IN), {
     instanceOf: ConfigError,
     message: /openstack-ha:galeraa: there is no such option\. Fix: did you mean galera\?/,
   });
@@ -506,7 +510,7 @@ test.serial("loadCloud sees options that pulumi.Config would not", (t) => {
 
 test.serial("a seed in clear text is refused", (t) => {
   setStack({ ...validOptions(), seed: SEED });
-  const error = t.throws(loadCloud, { instanceOf: ConfigError });
+  const error = t.throws(() => loadCloud(BUILT_IN), { instanceOf: ConfigError });
   t.regex(
     error.lines.join("\n"),
     /^openstack-ha:seed: it is stored in clear text.*\.\/cloud config set seed --secret -s dev/,
@@ -516,7 +520,7 @@ test.serial("a seed in clear text is refused", (t) => {
 
 test.serial("an encrypted option is refused, if the state would have it in clear text", (t) => {
   setStack({ ...validOptions(), seed: SEED }, ["seed", "region"]);
-  const error = t.throws(loadCloud, { instanceOf: ConfigError });
+  const error = t.throws(() => loadCloud(BUILT_IN), { instanceOf: ConfigError });
   t.regex(
     error.lines.join("\n"),
     /^openstack-ha:region: is encrypted, but .* Fix: write it in clear text/,
@@ -525,7 +529,7 @@ test.serial("an encrypted option is refused, if the state would have it in clear
 
 test.serial("secrets in clear text are named, each with the command for it", (t) => {
   setStack({ ...validOptions(), seed: SEED, secrets: { "keystone-db": SEED } }, ["seed"]);
-  const error = t.throws(loadCloud, { instanceOf: ConfigError });
+  const error = t.throws(() => loadCloud(BUILT_IN), { instanceOf: ConfigError });
   t.deepEqual(error.lines, [
     "openstack-ha:secrets.keystone-db: it is stored in clear text, so anyone who saw the file may know it. Fix: " +
       "set a new one: ./cloud config set secrets.keystone-db --secret -s dev",
@@ -542,7 +546,11 @@ test.serial("secrets in clear text are named, each with the command for it", (t)
 
 test("an option under a misspelt namespace is named, not missed; other namespaces are left alone", (t) => {
   const error = t.throws(
-    () => ownOptions({ "openstackha:vips": {}, [`${project}:region`]: "R" }, names),
+    () =>
+      ownOptions({ "openstackha:vips": {}, [`${project}:region`]: "R" }, names, {
+        catalogue: BUILT_IN,
+        project,
+      }),
     {
       instanceOf: ConfigError,
     },
@@ -551,7 +559,10 @@ test("an option under a misspelt namespace is named, not missed; other namespace
     "openstack-ha:vips: it is written as openstackha:vips. Fix: write it with the namespace openstack-ha",
   ]);
   t.deepEqual(
-    ownOptions({ "openstack:region": "A", "aws:region": "B", [`${project}:region`]: "R" }, names),
+    ownOptions({ "openstack:region": "A", "aws:region": "B", [`${project}:region`]: "R" }, names, {
+      catalogue: BUILT_IN,
+      project,
+    }),
     { region: "R" },
   );
 });
@@ -617,7 +628,10 @@ test("property: whatever is written, the answer is a list of mistakes and never 
         fc.anything(),
         // A valid cloud with anything in the place of one of its parts.
         fc
-          .tuple(fc.constantFrom(...Object.keys(jsonSchema().properties ?? {})), fc.anything())
+          .tuple(
+            fc.constantFrom(...Object.keys(jsonSchema(BUILT_IN).properties ?? {})),
+            fc.anything(),
+          )
           .map(([name, value]) => ({ ...options, [name]: value })),
         fc
           .tuple(

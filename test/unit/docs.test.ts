@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { PROXIED, type Service } from "../../components/core/service";
 import { alertsOf } from "../../components/operations/prometheus/rules";
-import { SERVICES } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import {
   protectionTables,
   reasonsTable,
@@ -54,8 +54,8 @@ function isCurrent(t: ExecutionContext, file: string, content: string): void {
 test("the tables of docs/architecture.md are those of the catalogue", (t) => {
   const file = "docs/architecture.md";
   const sections = {
-    services: servicesTable(SERVICES),
-    reasons: reasonsTable(SERVICES),
+    services: servicesTable(BUILT_IN.services),
+    reasons: reasonsTable(BUILT_IN.services),
   };
   isCurrent(t, file, withSections(read(file), sections));
 });
@@ -63,11 +63,19 @@ test("the tables of docs/architecture.md are those of the catalogue", (t) => {
 test.serial("docs/order.md has the order of the plan, and what each file restarts", async (t) => {
   const file = "docs/order.md";
   const order = orderTable(await planOf(readStackFile("Pulumi.five.yaml")));
-  isCurrent(t, file, withSections(read(file), { order, restarts: restartsTable(SERVICES) }));
+  isCurrent(
+    t,
+    file,
+    withSections(read(file), { order, restarts: restartsTable(BUILT_IN.services) }),
+  );
 });
 
 test("SECURITY.md lists the ports with their protection", (t) => {
-  isCurrent(t, "SECURITY.md", withSections(read("SECURITY.md"), protectionTables(SERVICES)));
+  isCurrent(
+    t,
+    "SECURITY.md",
+    withSections(read("SECURITY.md"), protectionTables(BUILT_IN.services)),
+  );
 });
 
 test("the index of decisions lists them all", (t) => {
@@ -83,7 +91,7 @@ test("the table of docs/policies.md is that of the policy pack", (t) => {
 });
 
 test("docs/alerts.md describes the alerts", (t) => {
-  const alerts = alertsOf(SERVICES).map(
+  const alerts = alertsOf(BUILT_IN.services).map(
     ({ cause, minutes, name, remedy, severity }) =>
       `## ${name}\n\nSeverity ${severity}, ${minutes > 0 ? `after ${minutes} min` : "at once"}. ${cause}\n\n${remedy}`,
   );
@@ -105,7 +113,7 @@ test("docs/upgrade.md lists the former commands", (t) => {
 
 test("docs/options.md describes all options, and what a change restarts (slow)", (t) => {
   const file = "docs/options.md";
-  const options = optionsReference(jsonSchema(), effectsOfOptions(cloud));
+  const options = optionsReference(jsonSchema(BUILT_IN), effectsOfOptions(cloud));
   isCurrent(t, file, withSections(read(file), { options }));
 });
 
@@ -119,7 +127,7 @@ test("docs/topology.svg shows the lab five", (t) => {
 
 test("a table has a row for each service, and cells that are no Markdown of their own", (t) => {
   const entry: Service = {
-    ...(SERVICES[0] as Service),
+    ...(BUILT_IN.services[0] as Service),
     name: "one",
     roles: ["controller", "network"],
     why: "this | that",

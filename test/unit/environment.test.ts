@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { temporaryFolder } from "./support/runner";
 
 // Which backend and login scripts/env leaves to Pulumi, with doubles for the toolchain and the user database.

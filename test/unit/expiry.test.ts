@@ -1,17 +1,18 @@
 import test, { type ExecutionContext } from "ava";
 import { isUrgent } from "../../cli/operations/notices";
 import { isDue } from "../../cli/operations/renewal";
+import { service } from "../../components/core/catalogue";
 import { noticeTasks } from "../../components/core/checks";
 import { scriptFile, type StepContent } from "../../components/core/document";
 import { certificatesEnd } from "../../components/secrets/versions";
-import { service } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development, five } from "./support/clouds";
 import { room, step } from "./support/runner";
 
 const DAY = 86_400;
 const cloud = parsedCloud({ ...development.options, security: five.options.security }, "dev");
-const haproxy = service("haproxy");
+const haproxy = service(BUILT_IN, "haproxy");
 const task = noticeTasks({ cloud, host: cloud.hosts[0]! }, [haproxy])[0]!;
 
 /** What follows from the notices of the controller with the VIP, at a time in seconds. */

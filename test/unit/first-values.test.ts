@@ -6,7 +6,8 @@ import { type Cloud, parseSource, withFiles } from "../../components/config";
 import { firstValuesIn } from "../../components/config/first-values";
 import { NEWEST_RELEASE } from "../../components/config/release";
 import { isSlowMachine } from "../../components/config/slow-machine";
-import { PACKAGE } from "../../components/core/paths";
+import { BUILT_IN } from "../../components/services";
+import { PACKAGE } from "../../components/util/paths";
 import { CLOUD, type State } from "../../components/core/state";
 import { checkFirstValues, firstValues } from "../../components/guards/first-values";
 import { type Options, optionsOf, project, readStackFile } from "../fixtures/config/fixtures";
@@ -16,7 +17,10 @@ const EMPTY: State = { resources: [], pending: [] };
 const dev = readStackFile("Pulumi.dev.yaml");
 
 function cloudIn(state: State, options: Options): Cloud {
-  const source = { ...withFiles(options, PACKAGE), firstValues: firstValues(state, options) };
+  const source = {
+    ...withFiles(BUILT_IN, options, PACKAGE),
+    firstValues: firstValues(state, options),
+  };
   return parseSource(source, { project, stack: "dev" });
 }
 

@@ -4,7 +4,7 @@ import test from "ava";
 import { FORMER, translate } from "../../cli/former";
 import { toJson } from "../../cli/operations/drift/report";
 import { program } from "../../cli/program";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { scripts } from "../../package.json";
 
 // What operators typed at 406dae8. test/commands/former.test.ts runs some of it with Pulumi.

@@ -7,6 +7,7 @@ import { respell } from "../../components/config/spelling";
 import { hostLife } from "../../components/guards/host-life";
 import { parseFacts } from "../../components/guards/precheck/facts";
 import { hardwareScript, judgeHardware } from "../../components/guards/precheck/hardware";
+import { BUILT_IN } from "../../components/services";
 import { type Options, parsedCloud, project, set } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { temporaryFolder } from "./support/runner";
@@ -21,7 +22,7 @@ function optionsWith(group: object, changes: Options = {}): Options {
   });
   for (const [option, value] of Object.entries({ "hosts[3].groups": ["fast"], ...changes }))
     set(options, option, value);
-  return respell(options).options;
+  return respell(BUILT_IN, options).options;
 }
 
 const cloudWith = (group: object, changes?: Options): Cloud =>
@@ -76,7 +77,11 @@ test("ordinary spellings give the same cloud", (t) => {
 test("huge pages on hosts that get any server are a warning", (t) => {
   const warnings = (exclusive: boolean): string =>
     resolveSource(
-      { raw: optionsWith({ exclusive, hugePages: { count: 8 } }), mistakes: [] },
+      {
+        catalogue: BUILT_IN,
+        raw: optionsWith({ exclusive, hugePages: { count: 8 } }),
+        mistakes: [],
+      },
       { project, stack: "dev" },
     ).warnings.join();
   t.regex(warnings(false), /can run out of memory/);

@@ -1,7 +1,8 @@
 import test from "ava";
 import { hostsWith } from "../../components/config";
-import { requiresTls } from "../../components/security/stages";
-import { SERVICES, servicesIn } from "../../components/services";
+import { servicesIn } from "../../components/core/catalogue";
+import { requiresTls } from "../../components/core/tls-stages";
+import { BUILT_IN } from "../../components/services";
 import { planExamples, texts } from "./support/examples";
 
 // HAProxy's frontends and the APIs behind them, in every example cloud.
@@ -24,7 +25,7 @@ test("an API listens where HAProxy asks it: on loopback or the management addres
         ? "127.0.0.1"
         : cloud.hosts.find(({ name }) => name === host)!.addresses.management,
     );
-    const entry = SERVICES.find(({ name }) => `${name}-configure` === step)!;
+    const entry = BUILT_IN.services.find(({ name }) => `${name}-configure` === step)!;
     t.true(
       entry.ports.some((each) => each.port === port),
       `${step} ${port}`,

@@ -2,14 +2,15 @@ import test from "ava";
 import { type Cloud, resolveSource, withFiles } from "../../components/config";
 import { byNetwork } from "../../components/config/layout";
 import { contains, spanOf } from "../../components/config/spans";
-import { contentOf, stagesOf } from "../../components/core/contents";
-import type { Context } from "../../components/core/deploy";
+import { servicesOf } from "../../components/core/catalogue";
+import type { Context } from "../../components/core/context";
+import { contentOf, stagesOf } from "../../components/engine/contents";
 import { layoutRefusals, refusals } from "../../components/guards/layout";
 import { links, parseFacts, parseRefusal } from "../../components/guards/precheck/facts";
 import { judgeOperators, judgeProviders } from "../../components/guards/precheck/providers";
 import { bmcFencing } from "../../components/hosts/fencing";
 import { MEMBER } from "../../components/hosts/members";
-import { servicesOf } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import {
   type Options,
   parsedCloud,
@@ -160,7 +161,7 @@ const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
 for (const [example, changes, warning] of UNWISE) {
   test(`only a warning: ${String(warning)}`, (t) => {
     t.regex(
-      resolveSource(withFiles(options(example, changes)), {
+      resolveSource(withFiles(BUILT_IN, options(example, changes)), {
         project,
         stack: "site",
       }).warnings.join(),

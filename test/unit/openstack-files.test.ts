@@ -1,6 +1,6 @@
 import test from "ava";
 import { type Cloud, hostsWith } from "../../components/config";
-import { requiresTls } from "../../components/security/stages";
+import { requiresTls } from "../../components/core/tls-stages";
 import { clouds, development, five } from "./support/clouds";
 import { cloudOf, option, planExamples, plans, texts } from "./support/examples";
 import { stepsOf } from "./support/plan";

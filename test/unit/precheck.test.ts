@@ -1,6 +1,7 @@
 import test from "ava";
-import { uuidFor } from "../../components/core/render";
-import { servicesOf } from "../../components/services";
+import { servicesOf } from "../../components/core/catalogue";
+import { BUILT_IN } from "../../components/services";
+import { uuidFor } from "../../components/util/render";
 import { portsNeeded } from "../../components/config/layout";
 import { networkNames, type Cloud, type HostConfig } from "../../components/config";
 import { sshKeyPair } from "../../components/secrets";
@@ -28,7 +29,7 @@ import { readStackFile, parsedCloud } from "../fixtures/config/fixtures";
 
 const raw = readStackFile("Pulumi.production.example.yaml");
 const cloud: Cloud = parsedCloud(raw, "production");
-const keys = keyOf({ raw, mistakes: [] });
+const keys = keyOf({ catalogue: BUILT_IN, raw, mistakes: [] });
 
 type Writable<T> = T extends (infer E)[] | readonly (infer E)[]
   ? Writable<E>[]
@@ -578,7 +579,7 @@ test("everything that is wrong is found at once, and shown host by host with its
 });
 
 test("keys are those of the file that the hosts are in", (t) => {
-  const at = keyOf({ raw, file: "inventory/prod.yaml", mistakes: [] });
+  const at = keyOf({ catalogue: BUILT_IN, raw, file: "inventory/prod.yaml", mistakes: [] });
   t.is(at("hosts[ctl2].bmc.address"), "inventory/prod.yaml: hosts[1].bmc.address");
   t.is(at("vips.public"), "openstack-ha:vips.public");
 });

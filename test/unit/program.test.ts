@@ -1,10 +1,13 @@
 import { createHash } from "node:crypto";
 import test from "ava";
 import fc from "fast-check";
-import { requiresTls } from "../../components/security/stages";
-import { hostsRunning, SERVICES, servicesIn } from "../../components/services";
-import { optionalServices, rotatableNames } from "../../components/config/secret-names";
-import { remember } from "../../components/config/once";
+import { optionalServices } from "../../components/config/catalogue";
+import { servicesIn } from "../../components/core/catalogue";
+import { hostsRunning } from "../../components/core/runs-on";
+import { requiresTls } from "../../components/core/tls-stages";
+import { rotatableNames } from "../../components/config/secret-names";
+import { BUILT_IN } from "../../components/services";
+import { remember } from "../../components/util/once";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { isDroppedConnection } from "../../components/hosts/supervisor";
 import { plainSecrets } from "../../components/secrets";
@@ -273,7 +276,7 @@ test("one controller is asked for the ids of Keystone's roles, after Keystone wo
 });
 
 test("controllers alone have what an identity service needs, and nothing else", (t) => {
-  for (const { name, needsCompute = false, rare } of SERVICES) {
+  for (const { name, needsCompute = false, rare } of BUILT_IN.services) {
     t.deepEqual(hosts(solo, name), needsCompute || rare ? [] : ["ctl1", "ctl2", "ctl3"], name);
   }
   t.deepEqual(
@@ -596,7 +599,7 @@ const WITHOUT_EFFECT = [
   "fencing.watchdogSeconds",
 ];
 function ofOptionalService(option: string): boolean {
-  return optionalServices.some((name) => option.startsWith(`secretVersions.${name}`));
+  return optionalServices(BUILT_IN).some((name) => option.startsWith(`secretVersions.${name}`));
 }
 
 /** Values for options whose value in the cloud of five does not fit the development stack. */
@@ -686,7 +689,7 @@ test.serial(
       );
     };
     const tried: [string, unknown][] = [
-      ...options(jsonSchema(), five.options, ""),
+      ...options(jsonSchema(BUILT_IN), five.options, ""),
       ["hosts[1].failureDomain", "elsewhere"],
     ];
     for (const [option, value] of tried) {
@@ -696,7 +699,10 @@ test.serial(
       note(option, changed);
     }
     // Of the hosts' own secrets, one host's of a kind: those of the others are alike.
-    const rotatable = rotatableNames(KINDS.map(([first]) => first));
+    const rotatable = rotatableNames(
+      BUILT_IN,
+      KINDS.map(([first]) => first),
+    );
     // In the lab all BMCs have one password.
     for (const name of rotatable.filter((each) => !each.startsWith("bmc-"))) {
       const changed = await effect((each) => {
@@ -937,7 +943,7 @@ test.serial(
           steps.filter(
             ({ document: { step } }) => step.service === service && step.stage === stage,
           );
-        for (const entry of SERVICES) {
+        for (const entry of BUILT_IN.services) {
           const on = servicesIn(cloud).includes(entry) ? hostsRunning(cloud, entry).length : 0;
           for (const stage of ["install", "configure", "start"]) {
             const count = of(entry.name, stage).length;

@@ -7,7 +7,7 @@ import type { Cloud } from "../../components/config";
 import { optionalServices } from "../../components/config/catalogue";
 import { loadCloud } from "../../components/config/load";
 import { parseLock } from "../../components/config/release";
-import { Deployment } from "../../components/core/deploy";
+import { Deployment } from "../../components/engine/deploy";
 import { RUNNER } from "../../components/core/document";
 import { Journal } from "../../components/core/journal";
 import { CLOUD, type State } from "../../components/core/state";
@@ -21,6 +21,7 @@ import {
   nextHistory,
 } from "../../components/release/history";
 import { Secrets } from "../../components/secrets";
+import { BUILT_IN } from "../../components/services";
 import { eventsOf } from "../../plan/report/events";
 import { type Options, parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
@@ -29,7 +30,7 @@ import { type Planned, planOf, stepsOf } from "./support/plan";
 const [OLD, NEW] = ["2025.1", "2026.1"];
 const options = (more: Options) => ({
   ...development.options,
-  services: [...optionalServices],
+  services: [...optionalServices(BUILT_IN)],
   ...more,
 });
 const cloudWith = (more: Options) => parsedCloud(options(more), "dev");
@@ -63,7 +64,7 @@ function after(...ups: Options[]): State {
 
 function planFor(history: History, more: Options = {}): Promise<Planned> {
   const program = () => {
-    const cloud = loadCloud();
+    const cloud = loadCloud(BUILT_IN);
     const secrets = new Secrets(cloud);
     new Deployment(
       {
@@ -225,7 +226,7 @@ test.serial("without a state, the report has the order, the outage and the way b
     await states({ release: NEW, finalRelease: NEW }),
   ];
   const report = (from: typeof before, to: typeof before) =>
-    eventsOf({
+    eventsOf(BUILT_IN, {
       steps: [...to].flatMap(([urn, newState]) =>
         from.has(urn) ? { op: "update", urn, oldState: from.get(urn)!, newState } : [],
       ),

@@ -5,9 +5,9 @@ import test from "ava";
 import { LAB_DEFAULTS } from "../../components/config/lab-defaults";
 import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { findSecret } from "../../components/config/secret-names";
-import { requiresTls } from "../../components/security/stages";
-import { SERVICES } from "../../components/services";
-import { ini, lines, uuidFor } from "../../components/core/render";
+import { requiresTls } from "../../components/core/tls-stages";
+import { BUILT_IN } from "../../components/services";
+import { ini, lines, uuidFor } from "../../components/util/render";
 import { sortedJson } from "../../components/core/document";
 import { type Options } from "../fixtures/config/fixtures";
 import { clouds, development, five } from "./support/clouds";
@@ -51,7 +51,7 @@ for (const { name } of clouds) {
     const on = hostsOf(plans.get(name)!);
     for (const { path: file, host, content, mode = "0644" } of filesOf(plans.get(name)!)) {
       const kinds = [...content.matchAll(/\$\{secret:(?!tls-authority-)([^}]*)\}/g)].map(
-        ([, secret]) => findSecret(secret!, new Set(on))?.kind,
+        ([, secret]) => findSecret(BUILT_IN, secret!, new Set(on))?.kind,
       );
       t.false(kinds.includes(undefined), `${host}:${file}`);
       // What hosts know each other by travels with secrets, and is none.
@@ -68,7 +68,7 @@ const OF_LAYOUTS =
 
 test("the cloud of five sets every option there is, and none to its default", (t) => {
   const same: string[] = [];
-  visit(jsonSchema(), five.options, "", same);
+  visit(jsonSchema(BUILT_IN), five.options, "", same);
   // The rest is about what a stack is, or is secret; another backend's options are not the lab's.
   t.deepEqual(
     same.filter((option) => !/^(?:inventory|libvirt)\./.test(option) && !OF_LAYOUTS.test(option)),
@@ -95,6 +95,9 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "monitoring.prometheus",
       "security.authority",
       "security.rotation",
+      // extensions.test.ts has these.
+      "extensions",
+      "site",
       "seed",
       "nextSeed",
       "sshPrivateKey",
@@ -182,7 +185,7 @@ test("a service's own check asks what HAProxy asks", (t) => {
       // Keystone, the database and Prometheus are asked for more.
       if (stage !== "start" || ["keystone", "mariadb", "prometheus"].includes(service)) continue;
       const { url, urls } = (document.params ?? {}) as { url?: string; urls?: string[] };
-      const { frontends = [] } = SERVICES.find((entry) => entry.name === service)!;
+      const { frontends = [] } = BUILT_IN.services.find((entry) => entry.name === service)!;
       const cloud = cloudOf(clouds.find((each) => each.name === name)!);
       const { management } = cloud.hosts.find((each) => each.name === host)!.addresses;
       if (frontends.length === 0) continue;

@@ -1,10 +1,10 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { optionalServices } from "../../components/config/secret-names";
-import { SERVICES } from "../../components/services";
+import { optionalServices } from "../../components/config/catalogue";
 import { violations } from "../../components/guards/rules";
 import { sortedJson } from "../../components/core/document";
+import { BUILT_IN } from "../../components/services";
 import { explain } from "../../plan/explain";
 import { type Plan, type PlanStep } from "../../plan/plan";
 import { between, writeReport } from "../../cli/operations/report";
@@ -21,7 +21,7 @@ import { temporaryFolder } from "./support/runner";
 // The report of a preview by itself: texts, order, limits. What it says of real plans is in test/commands/report.test.ts.
 
 const URN = "urn:pulumi:dev::openstack-ha::openstack-ha:ha:Haproxy$command:remote:Command::";
-const STACK = { stack: "dev" };
+const STACK = { catalogue: BUILT_IN, stack: "dev" };
 
 interface Wanted {
   readonly service?: string;
@@ -129,7 +129,9 @@ test("a start step takes up what has changed of its files, and nothing else", (t
       { service: "keystone", ...file("b", path) },
     );
   const events = (path: string): string[] =>
-    eventsOf({ steps: [configure(path), start("ctl1")] }).map(({ how, what }) => `${what} ${how}`);
+    eventsOf(BUILT_IN, { steps: [configure(path), start("ctl1")] }).map(
+      ({ how, what }) => `${what} ${how}`,
+    );
   t.deepEqual(events("/etc/keystone/keystone.conf"), ["Keystone reloads"]);
   t.deepEqual(events("/etc/systemd/system/keystone.service.d/openstack-ha.conf"), [
     "Keystone restarts",
@@ -158,7 +160,7 @@ test("more controllers: Galera goes on, and restarts for whatever else changes",
       params: { resources },
     });
     const start = (x: number): Wanted => ({ service: "mariadb", stage: "start", params: { x } });
-    return eventsOf({
+    return eventsOf(BUILT_IN, {
       steps: [
         update("ctl1", bootstrap(before[0]), bootstrap(after[0])),
         update("ctl1", before[1], after[1]),
@@ -200,7 +202,7 @@ test("order follows what waits for what, through resources that do not change", 
     update("ctl1", { stage: "start" }, { stage: "start", params: { x: 1 } }),
   ];
   t.deepEqual(
-    eventsOf({ steps }).map(({ order, what }) => [order, what]),
+    eventsOf(BUILT_IN, { steps }).map(({ order, what }) => [order, what]),
     [
       [1, "HAProxy"],
       [2, "RabbitMQ"],
@@ -300,7 +302,7 @@ test("servers that lose packets are worse than an API call that fails", (t) => {
 
 test("a virtual machine that is reinstalled or removed is told once, with all that goes with it", (t) => {
   const told = (op: string): string[] =>
-    eventsOf({ steps: machineSteps(op) })
+    eventsOf(BUILT_IN, { steps: machineSteps(op) })
       .filter(({ loses }) => loses)
       .map(({ apiCallsMayFail, how, hosts, what }) =>
         [hosts.join(), what, how, apiCallsMayFail].join(" "),
@@ -308,7 +310,7 @@ test("a virtual machine that is reinstalled or removed is told once, with all th
   t.deepEqual(told("replace"), ["ctl1 the host with its root disk is reinstalled true"]);
   t.deepEqual(told("delete"), ["ctl1 the host with its disks is deleted true"]);
   t.true(
-    eventsOf({ steps: machineSteps("replace") }).some(
+    eventsOf(BUILT_IN, { steps: machineSteps("replace") }).some(
       ({ loses, how }) => !loses && how === "changes in place",
     ),
   );
@@ -331,7 +333,7 @@ test("a service that is switched off is said to stop, unless another host keeps 
       }),
       ...keeping.map((host): PlanStep => ({ ...on(host, "install"), op: "same" })),
     ];
-    return eventsOf({ steps });
+    return eventsOf(BUILT_IN, { steps });
   };
   for (const service of ["backup", "cinder-backup", "instance-ha", "ldap", "openid", "prometheus"])
     t.deepEqual(
@@ -411,7 +413,7 @@ test("whatever the size: within the limit, with all dangers and counts", (t) => 
 test.serial(
   "what is said of a changed file covers every file that a start step looks at, and only such as there are",
   async (t) => {
-    const options = { ...development.options, services: [...optionalServices] };
+    const options = { ...development.options, services: [...optionalServices(BUILT_IN)] };
     const authority = "tls/production.example.pem";
     const plans = [
       await planOf(options),
@@ -435,7 +437,7 @@ test.serial(
     const written = new Set(
       steps.flatMap(({ absent = [], files = {} }) => [...Object.keys(files), ...absent]),
     );
-    for (const { name, impacts } of SERVICES) {
+    for (const { name, impacts } of BUILT_IN.services) {
       for (const each of impacts) {
         for (const pattern of each.files) {
           t.true(
@@ -559,7 +561,7 @@ test("a secret in a new version changes the files that it is in", (t) => {
     ],
   };
   t.deepEqual(
-    eventsOf(plan).map(({ how }) => how),
+    eventsOf(BUILT_IN, plan).map(({ how }) => how),
     ["reloads"],
   );
   t.regex(report(plan, STACK), /secret `keystone-db`: version 1 to 2, used by configure: `ctl1`/);
@@ -569,7 +571,7 @@ test("a restart on the only host of a service can fail API calls", (t) => {
   const service = "memcached";
   const conf = (text: string): Wanted => ({ service, ...file(text, "/etc/memcached.conf") });
   const mayFail = (...hosts: string[]): boolean[] =>
-    eventsOf({
+    eventsOf(BUILT_IN, {
       steps: hosts.flatMap((host) => [
         {
           ...update(host, { service, stage: "install" }, { service, stage: "install" }),

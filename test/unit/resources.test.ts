@@ -1,7 +1,8 @@
 import test from "ava";
+import { servicesIn, servicesOf } from "../../components/core/catalogue";
 import { plainSecrets, sshKeyPair } from "../../components/secrets";
-import { requiresTls } from "../../components/security/stages";
-import { SERVICES, servicesIn, servicesOf } from "../../components/services";
+import { requiresTls } from "../../components/core/tls-stages";
+import { BUILT_IN } from "../../components/services";
 import { project, SEED } from "../fixtures/config/fixtures";
 import { alone, development, five, type SnapshotCloud } from "./support/clouds";
 import { cloudOf } from "./support/examples";
@@ -80,7 +81,7 @@ test("there is a component for each service and host that the cloud has, the lab
       const layer =
         name === "lab" || name === "steps"
           ? "hosts"
-          : (SERVICES.find((each) => each.name === name)?.layer ?? "openstack");
+          : (BUILT_IN.services.find((each) => each.name === name)?.layer ?? "openstack");
       t.is(type, `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`);
     }
   }

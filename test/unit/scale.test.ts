@@ -1,6 +1,6 @@
 import test from "ava";
 import type { StepDocument } from "../../components/core/document";
-import { digest } from "../../components/core/render";
+import { digest } from "../../components/util/render";
 import { Library, MANY_HOSTS, namedIn, wholeDocument } from "../../components/core/shared";
 import { leastShare } from "../../components/config/controller-size";
 import type { HostConfig } from "../../components/config";

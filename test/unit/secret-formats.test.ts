@@ -1,8 +1,9 @@
 import * as crypto from "node:crypto";
 import test from "ava";
 import fc from "fast-check";
-import { secretCatalogue } from "../../components/config/secret-names";
+import { secretsOf } from "../../components/config/secret-names";
 import { cephxKey, type DerivationKey, fernetKey, password } from "../../components/secrets";
+import { BUILT_IN } from "../../components/services";
 import { SEED } from "../fixtures/config/fixtures";
 
 // Derived keys, compared with RFC 5869 and with the formats of Fernet and Ceph.
@@ -70,7 +71,7 @@ test("a cephx key is laid out as Ceph's own: type 1, time, length 16, key, littl
 });
 
 test("every secret says what it is", (t) => {
-  for (const [name, entry] of Object.entries(secretCatalogue)) {
+  for (const [name, entry] of Object.entries(secretsOf(BUILT_IN))) {
     t.regex(name, /^[a-z][a-z0-9-]*[a-z]$/);
     t.true(entry.meaning.length > 10, name);
   }

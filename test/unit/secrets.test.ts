@@ -21,6 +21,7 @@ import {
 } from "../../components/secrets";
 import { openssl } from "../../cli/commands/certificate";
 import { certificateKey, checkPair } from "../../components/guards/certificate";
+import { BUILT_IN } from "../../components/services";
 import {
   parsedCloud,
   project,
@@ -183,7 +184,7 @@ test("ssh-keygen reads the private key, finds the same public key, and signs wit
 // ---- The catalogue --------------------------------------------------------------------------------------------
 
 test("the public half of a key goes with its pair, and token keys have a number of their own", (t) => {
-  const rotatable = rotatableNames(["ctl1", "cmp1"]);
+  const rotatable = rotatableNames(BUILT_IN, ["ctl1", "cmp1"]);
   t.false(rotatable.some((name) => /^(ssh-known|keystone-fernet|keystone-credential)/.test(name)));
 });
 
@@ -357,7 +358,7 @@ test.serial("the stack's seed and overrides are read as secrets", async (t) => {
     "openstack-ha:seed": SEED,
     "openstack-ha:secrets": '{"keystone-db":"correct-horse-battery"}',
   });
-  const { seed, overrides } = loadSecretInputs();
+  const { seed, overrides } = loadSecretInputs(BUILT_IN);
   t.true(await pulumi.isSecret(seed!));
   t.true(await pulumi.isSecret(overrides["keystone-db"]!));
   const secrets = new Secrets(cloudWith());

@@ -2,13 +2,13 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import test from "ava";
 import { TLS_STAGES } from "../../components/config/security";
-import { digest } from "../../components/core/render";
+import { BUILT_IN } from "../../components/services";
+import { digest } from "../../components/util/render";
 import { CLOUD, type State } from "../../components/core/state";
 import { securityLines, securityRefusals } from "../../components/guards/security";
 import { MEMBER } from "../../components/hosts/members";
 import { plainSecret } from "../../components/secrets";
-import { proxyPort } from "../../components/security/ports";
-import { SERVICES } from "../../components/services";
+import { proxyPort } from "../../components/core/ports";
 import { type Options, parsedCloud, SEED } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 import { inspect, type Planned, planOf, stepsOf } from "./support/plan";
@@ -27,7 +27,7 @@ const storeOf = (plan: Planned, host: string) =>
   >;
 
 test("each port says what protects it, and only these stay in clear text", (t) => {
-  const ports = SERVICES.flatMap((each) => each.ports);
+  const ports = BUILT_IN.services.flatMap((each) => each.ports);
   for (const { port, protection } of ports) {
     t.truthy(
       protection.by === "proxy" || (protection.by === "daemon" ? protection.how : protection.why),

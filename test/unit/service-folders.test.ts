@@ -3,10 +3,10 @@ import * as path from "node:path";
 import test from "ava";
 import ts from "typescript";
 import type { Role } from "../../components/config";
-import { SERVICE_OPTIONS } from "../../components/config/catalogue";
 import type { ServiceOptions } from "../../components/config/service-options";
+import { stagesOf } from "../../components/engine/contents";
 import { leastMemoryMiB } from "../../components/hosts/memory";
-import { SERVICES } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import { type Options, parsedCloud } from "../fixtures/config/fixtures";
 import { alone, development } from "./support/clouds";
 
@@ -51,11 +51,11 @@ test("no files import each other at run time", (t) => {
 });
 
 test("each options.ts is in the catalogue, and imports only what options are made of", (t) => {
-  const files = SERVICES.map(({ layer, name }) => `${layer}/${name}/options.ts`).filter((file) =>
-    CODE.has(file),
-  );
+  const files = BUILT_IN.services
+    .map(({ layer, name }) => `${layer}/${name}/options.ts`)
+    .filter((file) => CODE.has(file));
   t.deepEqual(
-    Object.keys(SERVICE_OPTIONS),
+    Object.keys(BUILT_IN.options),
     files.map((file) => file.split("/")[1]),
   );
   t.deepEqual([...new Set(files.flatMap(importsOf))].sort(), [
@@ -65,13 +65,45 @@ test("each options.ts is in the catalogue, and imports only what options are mad
 });
 
 test("a block or secret has one owner, and a service with a database counts its connections", (t) => {
-  const all = Object.entries<ServiceOptions>(SERVICE_OPTIONS);
+  const all = Object.entries<ServiceOptions>(BUILT_IN.options);
   for (const part of ["blocks", "secrets"] as const) {
     const names = all.flatMap(([, each]) => Object.keys(each[part] ?? {}));
     t.deepEqual(names, [...new Set(names)]);
   }
   for (const [name, { connections, secrets = {} }] of all)
     t.is(connections !== undefined, `${name}-db` in secrets, name);
+});
+
+test("no file of the engine names a service", (t) => {
+  const names = new RegExp(
+    `["\`](?:${BUILT_IN.services.map(({ name }) => name).join("|")})["\`.]`,
+    "g",
+  );
+  const found = [...CODE]
+    .filter(([file]) => file.startsWith("engine/"))
+    .flatMap(([file, code]) => (code.match(names) ?? []).map((name) => `${file}: ${name}`));
+  // That is also a stage, and a purpose.
+  t.deepEqual(new Set(found), new Set(['engine/moves.ts: "backup"']));
+});
+
+test("what a service waits for is in the catalogue", (t) => {
+  const steps = BUILT_IN.services.flatMap((entry) =>
+    stagesOf(entry).map((stage) => `${entry.name}.${stage}`),
+  );
+  for (const { name, needs = [], stages } of BUILT_IN.services) {
+    for (const each of needs) t.true(steps.includes(`${each}.install`), `${name} needs ${each}`);
+    for (const { after = [], afterAll = [], reads = [] } of Object.values(stages))
+      for (const each of [...after, ...afterAll, ...reads])
+        t.true(steps.includes(each), `${name} waits for ${each}`);
+  }
+});
+
+test("Barbican is built from what sites get", (t) => {
+  t.deepEqual(importsOf("openstack/barbican/barbican.ts"), [
+    "openstack/toolkit.ts",
+    "openstack/barbican/tempest.ts",
+  ]);
+  t.regex(CODE.get("extend.ts")!, /export \* from "\.\/openstack\/toolkit"/);
 });
 
 test("only url.ts writes a scheme", (t) => {

@@ -1,16 +1,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { service, servicesIn, servicesOf } from "../../components/core/catalogue";
 import { scriptFile } from "../../components/core/document";
+import { hostsRunning } from "../../components/core/runs-on";
 import type { Port } from "../../components/core/service";
-import {
-  hostsRunning,
-  SERVICES,
-  service,
-  type ServiceName,
-  servicesIn,
-  servicesOf,
-} from "../../components/services";
+import { BUILT_IN, type ServiceName } from "../../components/services";
 import type { Cloud } from "../../components/config";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
@@ -79,7 +74,7 @@ test("no two services of a host share a port, in any cloud", (t) => {
 });
 
 test("a frontend is at a port of its service", (t) => {
-  for (const { name, frontends = [], ports } of SERVICES) {
+  for (const { name, frontends = [], ports } of BUILT_IN.services) {
     for (const { name: frontend, behind, port, vips, check, checkPort, mode } of frontends) {
       t.true(frontend === name || frontend.startsWith(`${name}-`), frontend);
       t.true(
@@ -98,7 +93,7 @@ test("a frontend is at a port of its service", (t) => {
 });
 
 test("a unit is either started, or disabled, or masked; and packages are named once", (t) => {
-  for (const { name, units = [], disabled = [], masked = [], packages } of SERVICES) {
+  for (const { name, units = [], disabled = [], masked = [], packages } of BUILT_IN.services) {
     const all = [...units, ...disabled, ...masked];
     t.is(new Set(all).size, all.length, name);
     for (const unit of all) t.regex(unit, /^[\w@.-]+\.(?:service|socket|target)$/, name);
@@ -121,19 +116,21 @@ test("no service disables or masks what another one of its host starts", (t) => 
 });
 
 test("a name is used once", (t) => {
-  const names = SERVICES.map(({ name }) => name);
+  const names = BUILT_IN.services.map(({ name }) => name);
   t.is(new Set(names).size, names.length);
-  const frontends = SERVICES.flatMap((entry) => entry.frontends ?? []).map(({ name }) => name);
+  const frontends = BUILT_IN.services
+    .flatMap((entry) => entry.frontends ?? [])
+    .map(({ name }) => name);
   t.is(new Set(frontends).size, frontends.length);
-  for (const name of names) t.is(service(name as ServiceName).name, name);
+  for (const name of names) t.is(service(BUILT_IN, name as ServiceName).name, name);
 });
 
 test("a service is for the hosts of a role or more, and only controllers' services make an identity service", (t) => {
-  for (const { name, roles, needsCompute = false } of SERVICES) {
+  for (const { name, roles, needsCompute = false } of BUILT_IN.services) {
     t.true(roles.length > 0 && new Set(roles).size === roles.length, name);
     if (!needsCompute) t.true(roles.includes("controller"), name);
     // All of a service's own words.
-    const { why, whenItDies, health } = service(name as ServiceName);
+    const { why, whenItDies, health } = service(BUILT_IN, name as ServiceName);
     for (const text of [why, whenItDies, health]) t.true(text.length > 5, name);
   }
 });

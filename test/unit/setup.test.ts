@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { collect } from "../../components/core/process";
+import { collect } from "../../components/util/process";
 import { temporaryFolder } from "./support/runner";
 
 // What the machine of a lab lacks is installed, with a double for apt-get: a machine that has everything but jq, mmdebstrap and

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { PACKAGE } from "../../components/core/paths";
-import { collect } from "../../components/core/process";
+import { PACKAGE } from "../../components/util/paths";
+import { collect } from "../../components/util/process";
 import { room, type Room } from "./support/runner";
 
 // Which files tools/test runs, and which files tools/check looks at.

@@ -3,12 +3,12 @@ import test from "ava";
 import fc from "fast-check";
 import { ConfigError } from "../../components/config";
 import { byNetwork } from "../../components/config/layout";
-import { contentOf, stagesOf } from "../../components/core/contents";
-import type { Context } from "../../components/core/deploy";
+import { servicesOf } from "../../components/core/catalogue";
+import type { Context } from "../../components/core/context";
+import { contentOf, stagesOf } from "../../components/engine/contents";
 import { secretsIn } from "../../components/core/document";
-import { quoted } from "../../components/core/text";
+import { quoted } from "../../components/util/text";
 import { bmcFencing } from "../../components/hosts/fencing";
-import { servicesOf } from "../../components/services";
 import { code, fenced, html } from "../../plan/report/text";
 import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
 

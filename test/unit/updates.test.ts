@@ -5,13 +5,14 @@ import { leftOut } from "../../cli/operations/survey";
 import type { Cloud } from "../../components/config";
 import { parseFix, parseLock } from "../../components/config/release";
 import { parseRecord } from "../../components/config/update-record";
-import { contentOf } from "../../components/core/contents";
-import type { Context } from "../../components/core/deploy";
+import { service } from "../../components/core/catalogue";
+import type { Context } from "../../components/core/context";
+import { contentOf } from "../../components/engine/contents";
 import { Journal } from "../../components/core/journal";
 import { releaseRefusals } from "../../components/guards/release";
-import type { Host } from "../../components/hosts/host";
+import type { Host } from "../../components/core/host";
 import { lockOf, prefix } from "../../components/release/environment";
-import { service } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import type { Change } from "../../plan/report/changes";
 import { packageUpdates } from "../../plan/report/operations";
 import { releaseEffects } from "../../plan/report/release";
@@ -33,7 +34,7 @@ function changeOf(name: string, from: Cloud, to: Cloud): Change {
   const [before, after] = [from, to].map((each) =>
     contentOf(
       { cloud: each, hosts: each.hosts } as unknown as Context,
-      service(name),
+      service(BUILT_IN, name),
       "configure",
       each.hosts[0] as Host,
     ),
@@ -53,7 +54,11 @@ groups:
       glance-api: {from: 1-1, to: 1-2, closes: [CVE-2099-1]}
       python3-glance: {from: 1-1, to: 1-2, ${field}: [CVE-2099-1]}
       haproxy: {from: 1-1, to: 1-2, closes: [CVE-2099-2]}`);
-    return packageUpdates(changeOf("updates", cloud, { ...cloud, release, update }), [])[0]!.notice;
+    return packageUpdates(
+      BUILT_IN.services,
+      changeOf("updates", cloud, { ...cloud, release, update }),
+      [],
+    )[0]!.notice;
   };
   const open = "closes CVE-2099-2. CVE-2099-1 may stay open in OpenStack's environment";
   t.is(notice("2026.1", 2, "replaced"), open);

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { type Guest, Guests } from "../../components/access/guests";
 import { eventually, type Json, type Thing } from "../../components/access/openstack";
-import { collect } from "../../components/core/process";
+import { collect } from "../../components/util/process";
 import { named } from "../sites/support/site";
 import {
   admin,

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test from "ava";
 import { parse } from "yaml";
 import { RUNNER } from "../../components/core/document";
-import { PACKAGE } from "../../components/core/paths";
+import { PACKAGE } from "../../components/util/paths";
 import { programPath } from "../../components/release/environment";
 import { hostImage } from "../daemons/support/planned";
 import { type Options, parsedCloud, readStackFile } from "../fixtures/config/fixtures";

@@ -2,7 +2,8 @@ import { ConfigError, isSecretOption, type Source, withFiles } from "../../../co
 import { formatPath, type Mistake } from "../../../components/config/errors";
 import { withoutSecretOptions } from "../../../components/config/secret-options";
 import { type Path, withValue } from "../../../components/config/tree";
-import { ROOT } from "../../../components/core/paths";
+import { BUILT_IN } from "../../../components/services";
+import { ROOT } from "../../../components/util/paths";
 import { pulumi } from "../../../components/core/pulumi";
 import { editableStack } from "../../project/stack";
 import { planEdit } from "../../project/stack-edit";
@@ -21,7 +22,8 @@ export async function setOption(
   given?: string,
   secret = false,
 ): Promise<void> {
-  refuseUnknown(option, currentSource(stack).raw);
+  const current = currentSource(stack);
+  refuseUnknown(option, current);
   const isSecret = isSecretOption(String(option[0]));
   if (secret && !isSecret)
     throw new Error(
@@ -36,7 +38,11 @@ export async function setOption(
     setSecret(stack, option, text);
     return;
   }
-  const { file, after, source } = planEdit(stack, option, typedValue(option, text));
+  const { file, after, source } = planEdit(
+    stack,
+    option,
+    typedValue(current.catalogue, option, text),
+  );
   review(stack, source, (mistake) => isAbout(mistake, option));
   writeProjectFile(file, after);
 }
@@ -49,7 +55,7 @@ export function unsetOption(stack: string, option: Path): void {
     );
   const { file, before, after, source } = planEdit(stack, option, undefined);
   if (before === after) {
-    refuseUnknown(option, source.raw);
+    refuseUnknown(option, source);
     console.error(`${file} doesn't set ${name}`);
     return;
   }
@@ -61,7 +67,7 @@ function setSecret(stack: string, option: Path, text: string): void {
   const [block = "", ...rest] = option.map(String);
   const key = keyFor(editableStack(stack, block), block);
   const options = withValue(withoutSecretOptions(rawOptions(stack).options), option, text);
-  review(stack, withFiles(options, ROOT), (mistake) => isAbout(mistake, option));
+  review(stack, withFiles(BUILT_IN, options, ROOT), (mistake) => isAbout(mistake, option));
   // The first command on a new stack can be this one.
   ensureStack(stack);
   keepingLayout(stack, () => {
@@ -74,7 +80,7 @@ function setSecret(stack: string, option: Path, text: string): void {
 
 /** Also if it has mistakes: the change may be what corrects them. */
 function currentSource(stack: string): Source {
-  return withFiles(withoutSecretOptions(rawOptions(stack).options), ROOT);
+  return withFiles(BUILT_IN, withoutSecretOptions(rawOptions(stack).options), ROOT);
 }
 
 function isAbout({ path, unfinished }: Mistake, option: Path): boolean {

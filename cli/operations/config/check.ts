@@ -1,12 +1,13 @@
 import { type Cloud, ConfigError, resolveSource, type Source } from "../../../components/config";
 import type { Resolved } from "../../../components/config/parse";
-import { iniFiles } from "../../../components/core/contents";
-import type { Context } from "../../../components/core/deploy";
+import type { Context } from "../../../components/core/context";
+import { iniFiles } from "../../../components/engine/contents";
 import { refuseUnusedOptions } from "../../../components/core/options";
-import type { Host } from "../../../components/hosts/host";
+import type { Host } from "../../../components/core/host";
 import { stackFirstValues } from "../../project/first-values";
 import { namesOf } from "../../project/stack-file";
 import { byNetwork } from "../../../components/config/layout";
+import { refuseBrokenSteps } from "../../../components/engine/extension-steps";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
 export function checked(stack: string, source: () => Source): Resolved | ConfigError {
@@ -14,7 +15,7 @@ export function checked(stack: string, source: () => Source): Resolved | ConfigE
     const given = source();
     const firstValues = stackFirstValues(stack, given.raw);
     const resolved = resolveSource({ ...given, firstValues }, namesOf(stack));
-    if (Object.keys(resolved.cloud.config).length > 0) checkFileNames(resolved.cloud);
+    checkSteps(resolved.cloud);
     return resolved;
   } catch (error) {
     if (error instanceof ConfigError) return error;
@@ -23,7 +24,7 @@ export function checked(stack: string, source: () => Source): Resolved | ConfigE
 }
 
 /** Which files a host has depends on its roles alone, so what a backend adds can stay blank. */
-function checkFileNames(cloud: Cloud): void {
+function checkSteps(cloud: Cloud): void {
   const hosts: Context["hosts"] = cloud.hosts.map((host): Host => ({
     ...host,
     nics: byNetwork(() => ""),
@@ -32,5 +33,7 @@ function checkFileNames(cloud: Cloud): void {
     fencing: { address: "", agent: "", parameters: {}, files: {} },
     up: [],
   }));
-  refuseUnusedOptions(cloud, iniFiles({ cloud, hosts } as Context));
+  const context = { cloud, hosts } as Context;
+  refuseBrokenSteps(context);
+  if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
 }

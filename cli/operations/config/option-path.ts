@@ -1,8 +1,10 @@
+import type { Source } from "../../../components/config";
+import type { Catalogue } from "../../../components/config/catalogue";
 import { chooseAmong, formatPath } from "../../../components/config/errors";
 import { optionOf, ownOptions } from "../../../components/config/namespace";
 import { acceptedSchema, keysOf, schemaAt } from "../../../components/config/schema";
 import { respellKey } from "../../../components/config/spelling";
-import { type Options, type Path, valueAt } from "../../../components/config/tree";
+import { type Path, valueAt } from "../../../components/config/tree";
 import { namesOf, openStackFile } from "../../project/stack-file";
 
 /** An option on the command line, as Pulumi's `--path` takes it: `hosts[3].id`, `config["nova.conf"].DEFAULT.debug`. */
@@ -28,12 +30,14 @@ export function optionPath(stack: string, text: string): Path | undefined {
 }
 
 /** @throws Error if there is no such option, or if it would leave a gap in a list. */
-export function refuseUnknown(option: Path, options: Options): void {
+export function refuseUnknown(option: Path, { catalogue, raw: options }: Source): void {
   for (const [i, key] of option.entries()) {
     const parent = option.slice(0, i);
     const here = formatPath([...parent, key]);
-    if (!schemaAt(acceptedSchema(), [...parent, key]))
-      throw new Error(`${here}: there is no such option. Fix: ${alternative(parent, String(key))}`);
+    if (!schemaAt(acceptedSchema(catalogue), [...parent, key]))
+      throw new Error(
+        `${here}: there is no such option. Fix: ${alternative(catalogue, parent, String(key))}`,
+      );
     const list = valueAt(options, parent);
     const length = Array.isArray(list) ? list.length : 0;
     if (typeof key === "number" && key > length)
@@ -41,8 +45,8 @@ export function refuseUnknown(option: Path, options: Options): void {
   }
 }
 
-function alternative(parent: Path, key: string): string {
-  const schema = schemaAt(acceptedSchema(), parent);
+function alternative(catalogue: Catalogue, parent: Path, key: string): string {
+  const schema = schemaAt(acceptedSchema(catalogue), parent);
   if (schema?.properties) return chooseAmong(key, keysOf(schema));
   if (schema?.items) return `name an item by its index, such as '${formatPath([...parent, 0])}'`;
   if (parent[0] === "config") return `write it like 'config["nova.conf"].DEFAULT.debug'`;

@@ -1,5 +1,6 @@
 import * as readline from "node:readline/promises";
 import { text } from "node:stream/consumers";
+import type { Catalogue } from "../../../components/config/catalogue";
 import { acceptedSchema, schemaAt } from "../../../components/config/schema";
 import { type Notes, respellAt } from "../../../components/config/spelling";
 import type { Path } from "../../../components/config/tree";
@@ -23,8 +24,8 @@ export async function askValue(secret: boolean): Promise<string> {
 }
 
 /** With the type of its option. A doubtful one stays as it is, for the check to refuse. */
-export function typedValue(option: Path, given: string): unknown {
-  const { type } = schemaAt(acceptedSchema(), option)!;
+export function typedValue(catalogue: Catalogue, option: Path, given: string): unknown {
+  const { type } = schemaAt(acceptedSchema(catalogue), option)!;
   if (Array.isArray(type)) {
     // Only what reads the same again: 0644 and 2.10 stay text.
     return (
@@ -35,6 +36,6 @@ export function typedValue(option: Path, given: string): unknown {
   }
   const value = type === "array" || type === "object" ? parseYaml(given, "the value").value : given;
   const notes: Notes = { mistakes: [], warnings: [] };
-  const typed = respellAt(option, value, notes);
+  const typed = respellAt(catalogue, option, value, notes);
   return notes.mistakes.length + notes.warnings.length > 0 ? value : typed;
 }

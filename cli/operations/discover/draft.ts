@@ -1,5 +1,5 @@
 import { Document, isCollection, isMap, isNode, isScalar, visit } from "yaml";
-import { NAMESPACE } from "../../../components/core/paths";
+import { NAMESPACE } from "../../../components/util/paths";
 
 /** A stack file that is put together option by option. Paths are such as `hosts.0.bmc`. */
 export class Draft {

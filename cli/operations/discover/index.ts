@@ -1,4 +1,4 @@
-import { columns } from "../../../components/core/text";
+import { columns } from "../../../components/util/text";
 import { fingerprint } from "../../../components/guards/precheck/judge";
 import { Draft } from "./draft";
 import { Kolla } from "./kolla";

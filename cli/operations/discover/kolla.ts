@@ -3,10 +3,11 @@ import { isIPv4 } from "node:net";
 import * as path from "node:path";
 import { parse } from "yaml";
 import type { Role } from "../../../components/config";
-import { optionalServices, SERVICE_OPTIONS } from "../../../components/config/catalogue";
+import { optionalServices } from "../../../components/config/catalogue";
 import { formatAddress, formatCidr, parseCidr } from "../../../components/config/network";
 import { contains } from "../../../components/config/spans";
 import { readText } from "../../../components/config/yaml";
+import { BUILT_IN } from "../../../components/services";
 import { asMap, Inventory, type Variables } from "./ansible";
 import type { Draft } from "./draft";
 import type { Hints } from "./networks";
@@ -247,9 +248,9 @@ export class Kolla {
     draft.set(
       "services",
       // kolla-ansible deploys no Ceph.
-      optionalServices.filter(
+      optionalServices(BUILT_IN).filter(
         (name) =>
-          !("needsOwnCeph" in SERVICE_OPTIONS[name]) &&
+          !BUILT_IN.options[name]!.needsOwnCeph &&
           this.isOn(`enable_${name}`, name === "heat" ? "yes" : "no"),
       ),
     );

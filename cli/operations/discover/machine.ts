@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { collect } from "../../../components/core/process";
+import { collect } from "../../../components/util/process";
 import { isRsa, NEW_KEYS, RSA_FOUND } from "../../../components/guards/host-keys";
 import {
   type Link,

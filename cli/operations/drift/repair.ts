@@ -4,7 +4,7 @@ import type { Repair, RepairPlan } from "./plan";
 import { applyOnHost } from "../../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../../components/config";
 import type { StepDocument } from "../../../components/core/document";
-import { plural } from "../../../components/core/text";
+import { plural } from "../../../components/util/text";
 import { batchSize, inBatches } from "../../../components/guards/batch-plan";
 import { PARALLEL, runPulumi } from "../../../components/core/pulumi";
 import { SKIPPABLE, skipping } from "../../../components/guards/skip";

@@ -1,4 +1,4 @@
-import { plural, table } from "../../../components/core/text";
+import { plural, table } from "../../../components/util/text";
 import { summary } from "./plan";
 import type { Finding, HostScan } from "./scan";
 

@@ -2,7 +2,7 @@ import { HostError, onHost } from "../../../components/access/ssh";
 import { type Cloud, hostsWith, presentHosts } from "../../../components/config";
 import { volumeTypes } from "../../../components/config/backends";
 import { scriptFile } from "../../../components/core/document";
-import { quoted } from "../../../components/core/text";
+import { quoted } from "../../../components/util/text";
 import { askAny } from "../../../components/guards/host-life";
 import { clusterOf, rbdOptions } from "../../../components/shared/ceph-client/cluster";
 

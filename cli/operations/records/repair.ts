@@ -1,8 +1,8 @@
 import { onHost } from "../../../components/access/ssh";
 import { type Cloud, hostsWith, presentHosts } from "../../../components/config";
-import { remember } from "../../../components/config/once";
+import { remember } from "../../../components/util/once";
 import { scriptFile } from "../../../components/core/document";
-import { quoted } from "../../../components/core/text";
+import { quoted } from "../../../components/util/text";
 import { confPath } from "../../../components/openstack/nova-compute/beside-controller";
 import { programPath } from "../../../components/release/environment";
 import { PYTHON_TRUST } from "../../../components/security/identities";

@@ -1,7 +1,7 @@
 import type { Cloud } from "../../../components/config";
 import { decoded } from "../../../components/config/spelling";
 import { withValue } from "../../../components/config/tree";
-import { NAMESPACE } from "../../../components/core/paths";
+import { NAMESPACE } from "../../../components/util/paths";
 import { pulumi } from "../../../components/core/pulumi";
 import { certificateKey } from "../../../components/guards/certificate";
 import { openStackFile, projectText } from "../../project/stack-file";

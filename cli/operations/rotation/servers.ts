@@ -1,8 +1,8 @@
 import { OpenStack } from "../../../components/access/openstack";
 import { onHost } from "../../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../../components/config";
-import { uuidFor } from "../../../components/core/render";
-import { grouped, plural } from "../../../components/core/text";
+import { uuidFor } from "../../../components/util/render";
+import { grouped, plural } from "../../../components/util/text";
 import { NovaHost, type NovaServer, type Say } from "../../../components/guards/nova-host";
 import { stackOutputs } from "../../project/state";
 

@@ -8,8 +8,8 @@ import { portsNeeded } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
 import { type Bmc, type Cloud, type HostConfig, networkNames } from "../../config";
 import { knownHosts, sshConfig } from "../../access/credentials";
-import { collect, type Outcome } from "../../core/process";
-import { quoted } from "../../core/text";
+import { collect, type Outcome } from "../../util/process";
+import { quoted } from "../../util/text";
 import {
   type BmcFacts,
   type Facts,

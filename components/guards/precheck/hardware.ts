@@ -1,11 +1,11 @@
 import type { Cloud, HostConfig } from "../../config";
 import { cpuNumbers, type Group, groupsOf, type PciDevice } from "../../config/groups";
+import { servicesIn } from "../../core/catalogue";
 import { readScript } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import { leastMemoryMiB } from "../../hosts/memory";
 import type { Hardware, HostFacts } from "./facts";
 import { reserved } from "../../openstack/nova-compute/reserve";
-import { servicesIn } from "../../services";
 
 /** The precheck of what a host's compute groups need: processors, huge pages, PCI devices. */
 

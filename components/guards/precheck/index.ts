@@ -9,8 +9,8 @@ import { placeOf } from "../../config/errors";
 import { plainPublicKey, plainSecrets } from "../../secrets";
 import { type Access, gather } from "./gather";
 import { type Finding, judge, type KeyOf } from "./judge";
-import { columns, plural } from "../../core/text";
-import { NAMESPACE } from "../../core/paths";
+import { columns, plural } from "../../util/text";
+import { NAMESPACE } from "../../util/paths";
 import type { KnownHost } from "../host-life";
 import { shortName } from "../../config/hosts";
 

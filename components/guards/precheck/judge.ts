@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { openPorts } from "../../security/ports";
-import { hasCompute, servicesOf, servicesIn } from "../../services";
+import { hasCompute, servicesIn, servicesOf } from "../../core/catalogue";
+import { openPorts } from "../../core/ports";
 import { leastMemoryMiB } from "../../hosts/memory";
-import { uuidFor } from "../../core/render";
+import { uuidFor } from "../../util/render";
 import { portsNeeded, ownNetworks } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
 import type { Cloud, HostConfig, NicConfig, PortName } from "../../config";

@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../../config";
-import { servicesOf } from "../../services";
 import { needsWatchdog } from "../../config/fencing";
+import { servicesOf } from "../../core/catalogue";
 
 /** What a host's package sources must offer, sorted. */
 export function packagesNeeded(cloud: Cloud, host: HostConfig): string[] {

@@ -1,7 +1,7 @@
 import type { Cloud, HostConfig } from "../../config";
 import { watchdogSeconds, needsWatchdog } from "../../config/fencing";
 import { readScript } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import type { HostFacts } from "./facts";
 
 /** The precheck of the watchdog device that SBD needs. */

@@ -3,8 +3,8 @@ import type { Cloud, HostConfig } from "../../config";
 import { controllersRenew } from "../../config/security";
 import { noticed, type Operations } from "../../core/operations";
 import { certificatesEnd } from "../../secrets/versions";
-import { listenAddress } from "../../security/ports";
-import { offersTls } from "../../security/stages";
+import { listenAddress } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 import { WITH_CLUSTER } from "../pacemaker/operations";
 import { PUBLIC_CERTIFICATE } from "./tls";
 

@@ -1,6 +1,6 @@
 import type { HostConfig } from "../../config";
 import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { proxyPort } from "../../security/ports";
+import { proxyPort } from "../../core/ports";
 
 /** Parts of any HAProxy's configuration. */
 

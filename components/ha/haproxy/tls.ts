@@ -1,11 +1,11 @@
 import type { Cloud, HostConfig } from "../../config";
 import { controllersRenew } from "../../config/security";
-import { secret } from "../../core/render";
+import { secret } from "../../util/render";
 import type { Frontend, ServiceFile, ServiceFiles, Target } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { identitySecret } from "../../security/identities";
-import { LOOPBACK } from "../../security/ports";
-import { offersTls, requiresTls, usesTls } from "../../security/stages";
+import { LOOPBACK } from "../../core/ports";
+import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
 import { proxyServer, section } from "./section";
 
 /** HAProxy's part in TLS, and in the protection of logins. */

@@ -3,9 +3,9 @@ import { type Cloud, hostsWith } from "../../config";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
 import { type Files, scriptFile } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import type { Target } from "../../core/service";
-import type { Host } from "../../hosts/host";
+import type { Host } from "../../core/host";
 import { type Attributes, primitive, section } from "./xml";
 
 /** Pacemaker's fencing devices: each controller's BMC or hypervisor, and after it `fence_silent`. */

@@ -1,7 +1,7 @@
 import { type Cloud, hostsWith } from "../../config";
 import { type Check, scriptFile, type StepContent } from "../../core/document";
 import { fencingSeconds } from "../../hosts/fencing";
-import type { Host } from "../../hosts/host";
+import type { Host } from "../../core/host";
 import {
   dropInPath,
   lines,
@@ -10,7 +10,7 @@ import {
   secret,
   unitPath,
   URGENT,
-} from "../../core/render";
+} from "../../util/render";
 import {
   encrypted,
   type Service,

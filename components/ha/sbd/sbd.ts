@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import type { StepContent } from "../../core/document";
-import { dropInPath, lines } from "../../core/render";
+import { dropInPath, lines } from "../../util/render";
 import type { Impact } from "../../core/service";
 import { detectionSeconds, usesSbd, watchdogSeconds } from "../../config/fencing";
 

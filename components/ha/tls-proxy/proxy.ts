@@ -1,12 +1,12 @@
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, withParams } from "../../core/document";
-import { MANAGED, programUnit, unitPath, URGENT } from "../../core/render";
+import { MANAGED, programUnit, unitPath, URGENT } from "../../util/render";
 import type { Service, StagePlan, Target } from "../../core/service";
 import { tlsSecrets } from "../../security/identities";
-import { LOOPBACK, proxyPort } from "../../security/ports";
+import { LOOPBACK, proxyPort } from "../../core/ports";
 import { CONFINED } from "../../security/sandbox";
-import { requiresTls } from "../../security/stages";
+import { requiresTls } from "../../core/tls-stages";
 import { section } from "../haproxy/section";
 
 /** An HAProxy that gives TLS to the daemons of its own host (docs/decisions/0054). */

@@ -1,8 +1,7 @@
 import type { Service, Target } from "../../core/service";
 import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { LOOPBACK } from "../../security/ports";
-import { offersTls } from "../../security/stages";
-import { MEMCACHED_PORT, tunnelPort } from "../../shared/memcached/memcached";
+import { LOOPBACK, MEMCACHED_PORT, tunnelPort } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 import { proxyServer, section } from "../haproxy/section";
 import { offered, proxyService } from "./proxy";
 

@@ -1,14 +1,14 @@
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
-import { once } from "../../config/once";
+import { once } from "../../util/once";
 import { type Check, type StepContent, withParams } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import { runsOn } from "../../core/runs-on";
 import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
-import { aptFiles } from "../../operations/updates/apt";
+import { aptFiles } from "./apt";
 import { certificatesEnd } from "../../secrets/versions";
 import { hostTlsFiles, SYSTEM_TRUST } from "../../security/identities";
-import { offersTls } from "../../security/stages";
+import { offersTls } from "../../core/tls-stages";
 import { firewallFiles } from "../firewall";
 import { operations } from "./operations";
 

@@ -1,6 +1,6 @@
 import { sortedJson, scriptFile } from "../../core/document";
 import { REQUEST_SECONDS, timeoutsOf } from "../../config/timeouts";
-import { programUnit, slowerPolling } from "../../core/render";
+import { programUnit, slowerPolling } from "../../util/render";
 import type { Service, Target, Watched } from "../../core/service";
 import { hostsRunning, runsOn } from "../../core/runs-on";
 import { localUrl, peerUrl } from "../../core/url";

@@ -1,24 +1,25 @@
-import { secret } from "../../core/render";
-import type { Service } from "../../core/service";
-import { others } from "../../secrets/versions";
-import { apiService } from "../api";
-import { CINDER_PORT } from "../cinder/cinder";
 import {
+  apiService,
   authtokenSection,
-  BARBICAN_PORT,
   databaseSection,
   keystoneUrl,
   policyFile,
   policyPath,
-} from "../oslo";
-import { vipUrl } from "../../core/url";
+  secret,
+  secretsOfOtherSeed,
+  type Service,
+  serviceUrl,
+  volumeTypes,
+} from "../toolkit";
 import { tempest } from "./tempest";
-import { volumeTypes } from "../../config/backends";
 
+export const BARBICAN_PORT = 9311;
 const KEK = "barbican-kek-1";
 
-const service = apiService({
+/** Keys and certificates, and with them the volume type `encrypted`. */
+export const barbican: Service = apiService({
   name: "barbican",
+  inRelease: true,
   why: "stateless: its keys are in the database, encrypted with a key that all controllers have",
   whenItDies: "HAProxy uses the others. systemd restarts it",
   health: "/healthcheck",
@@ -60,30 +61,22 @@ const service = apiService({
     // Otherwise project members may not store secrets.
     oslo_policy: { enforce_new_defaults: true, enforce_scope: true },
     secretstore: { enabled_secretstore_plugins: "store_crypto" },
-    simple_crypto_plugin: { kek: [KEK, ...others(cloud, KEK)].map(secret) },
+    simple_crypto_plugin: { kek: [KEK, ...secretsOfOtherSeed(cloud, KEK)].map(secret) },
   }),
   commands: ["barbican-db-manage", "barbican-manage"],
   schema: ["barbican-db-manage upgrade"],
-});
-
-/** Keys and certificates, and with them the volume type `encrypted`. */
-export const barbican: Service = {
-  ...service,
-  stages: {
-    ...service.stages,
-    verify: {
-      afterAll: ["barbican.start", "cinder.start"],
-      content: ({ cloud }) => ({
-        params: {
-          identity: keystoneUrl(cloud, "internal"),
-          volumes: `${vipUrl(cloud, "internal", CINDER_PORT)}/v3`,
-        },
-        secrets: [KEK, "keystone-admin"],
-        script: [
-          ...(volumeTypes(cloud).length > 0 ? ["barbican/volume-type.sh"] : []),
-          ...(cloud.security.rotation === "used" ? ["barbican/rewrap.sh"] : []),
-        ],
-      }),
-    },
+  finish: {
+    needs: ["cinder"],
+    content: (cloud) => ({
+      params: {
+        identity: keystoneUrl(cloud, "internal"),
+        volumes: serviceUrl(cloud, "cinder", "/v3"),
+      },
+      secrets: [KEK, "keystone-admin"],
+      script: [
+        ...(volumeTypes(cloud).length > 0 ? ["barbican/volume-type.sh"] : []),
+        ...(cloud.security.rotation === "used" ? ["barbican/rewrap.sh"] : []),
+      ],
+    }),
   },
-};
+});

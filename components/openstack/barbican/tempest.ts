@@ -1,4 +1,4 @@
-import type { Tempest } from "../../core/tempest";
+import type { Tempest } from "../toolkit";
 
 export const tempest: Tempest = {
   common: {

@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import { inClear, type Service, tcp, udp } from "../../core/service";
 import { CATALOG, hasDesignate, MDNS_PORT, nameServers } from "../designate/pool";
 

@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig } from "../../config";
-import { type IniSections, lines } from "../../core/render";
+import { type IniSections, lines } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 
 /** What a host needs to attach the volumes of `volumeBackends`. Nova and Cinder both do that, with the library os-brick. */

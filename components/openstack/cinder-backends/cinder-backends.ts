@@ -1,7 +1,7 @@
 import type { Cloud } from "../../config";
 import { backendSecret } from "../../config/given-secrets";
 import { type Check, withParams } from "../../core/document";
-import { type IniSections, lines, osloValues, secret, unitPath } from "../../core/render";
+import { type IniSections, lines, osloValues, secret, unitPath } from "../../util/render";
 import { inClear, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { programPath } from "../../release/environment";
 import { boundedFolder, trusting } from "../../security/sandbox";

@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath } from "../../core/render";
+import { dropInPath } from "../../util/render";
 import type { Service } from "../../core/service";
 import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";

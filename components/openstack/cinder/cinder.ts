@@ -1,4 +1,4 @@
-import { lines, uuidFor, type IniSections } from "../../core/render";
+import { lines, uuidFor, type IniSections } from "../../util/render";
 import type { Service } from "../../core/service";
 import { hasEnvironment, packagedFile } from "../../release/environment";
 import { boundedFolder, boundedPaths } from "../../security/sandbox";

@@ -12,7 +12,7 @@ import {
 } from "../oslo";
 import { CATALOG, DESIGNATE_PORT, MDNS_PORT, poolFile } from "./pool";
 import { tempest } from "./tempest";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 
 const POOL = "/etc/designate/pools.yaml";
 const LOCKS = "/etc/designate/central.env";

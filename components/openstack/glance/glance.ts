@@ -1,6 +1,6 @@
 import type { Service, ServiceFiles, StagePlan } from "../../core/service";
 import { peerUrl, vipUrl } from "../../core/url";
-import { listenAddress } from "../../security/ports";
+import { listenAddress } from "../../core/ports";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import { apiService } from "../api";
 import {
@@ -14,7 +14,7 @@ import {
 import { IMPORT_PATHS, importFiles, STAGING } from "./import";
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
-import { type IniSections, lines } from "../../core/render";
+import { type IniSections, lines } from "../../util/render";
 import type { Cloud } from "../../config";
 import { hostsWith, presentHosts } from "../../config";
 import { TURN_SECONDS } from "../../core/document";

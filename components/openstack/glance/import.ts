@@ -2,13 +2,13 @@ import { isIPv4 } from "node:net";
 import { type Cloud, hostsWith } from "../../config";
 import { contains } from "../../config/spans";
 import { scriptFile } from "../../core/document";
-import { lines } from "../../core/render";
+import { BARBICAN_PORT } from "../barbican/barbican";
+import { lines } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { MORE_RULES } from "../../hosts/firewall";
-import { proxyPort } from "../../security/ports";
-import { offersTls } from "../../security/stages";
-import { MEMCACHED_PORT, tunnelPort } from "../../shared/memcached/memcached";
-import { BARBICAN_PORT, KEYSTONE_PORT } from "../oslo";
+import { MEMCACHED_PORT, proxyPort, tunnelPort } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
+import { KEYSTONE_PORT } from "../oslo";
 
 /** Image import works on users' files and URLs. It must neither fill a controller's disk nor fetch from the site's own networks. */
 

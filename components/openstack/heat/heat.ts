@@ -1,10 +1,10 @@
 import { scriptFile } from "../../core/document";
-import { secret } from "../../core/render";
+import { secret } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { hasEnvironment, packagedFile } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { trustText } from "../../security/identities";
-import { offersTls } from "../../security/stages";
+import { offersTls } from "../../core/tls-stages";
 import { apiService } from "../api";
 import {
   accountSection,

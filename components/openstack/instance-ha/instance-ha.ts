@@ -1,17 +1,17 @@
 import { hostsWith, type Cloud, type HostConfig } from "../../config";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import { jobFiles, timersOf } from "../../core/jobs";
-import { programUnit, unitPath } from "../../core/render";
+import { programUnit, unitPath } from "../../util/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { fencingSeconds } from "../../hosts/fencing";
 import { TRUST_CONTROLLERS } from "../../security/identities";
-import { offersTls } from "../../security/stages";
+import { offersTls } from "../../core/tls-stages";
 import { monitors } from "../../shared/ceph-client/ceph-client";
 import { disksByHost } from "../nova-compute/disks";
 import { keystoneUrl, loginOf } from "../oslo";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
-import type { Host } from "../../hosts/host";
+import type { Host } from "../../core/host";
 import { operations } from "./operations";
 
 const NAME = "openstack-ha-instances";

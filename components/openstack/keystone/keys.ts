@@ -1,7 +1,7 @@
 import type { Cloud } from "../../config";
 import { type FileSpec, scriptFile, type StepContent } from "../../core/document";
 import { jobFiles, type OnHost, timersOf } from "../../core/jobs";
-import { secret } from "../../core/render";
+import { secret } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { credentialRepository, fernetRepository, type KeyFile } from "../../secrets";
 import { others } from "../../secrets/versions";

@@ -1,13 +1,13 @@
 import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections } from "../../core/render";
+import type { Host } from "../../core/host";
+import { dropInPath, type IniSections } from "../../util/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { commandFiles } from "../../release/environment";
 import { versionOf } from "../../secrets/versions";
-import { listenAddress } from "../../security/ports";
+import { listenAddress } from "../../core/ports";
 import { sandbox } from "../../security/sandbox";
-import { offersTls, usesTls } from "../../security/stages";
+import { offersTls, usesTls } from "../../core/tls-stages";
 import { configFolder, databaseStage } from "../api";
 import {
   cacheSection,

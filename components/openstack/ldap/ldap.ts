@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { type IniSections, osloValues, secret } from "../../core/render";
+import { type IniSections, osloValues, secret } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { localUrl } from "../../core/url";
 import { memcachedServers } from "../../shared/memcached/memcached";

@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, type IniSections } from "../../core/render";
+import { dropInPath, type IniSections } from "../../util/render";
 import type { Service } from "../../core/service";
 import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
 import { trusting } from "../../security/sandbox";

@@ -1,10 +1,10 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, secret } from "../../core/render";
+import { dropInPath, secret } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { checksPatches, packagedFile, pythonProgram } from "../../release/environment";
 import { identityFile, TRUST_CONTROLLERS } from "../../security/identities";
-import { usesTls } from "../../security/stages";
+import { usesTls } from "../../core/tls-stages";
 import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
 import { chassisOptions, clientPort } from "../ovn/connections";

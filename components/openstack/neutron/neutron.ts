@@ -1,10 +1,10 @@
-import type { IniSections } from "../../core/render";
+import type { IniSections } from "../../util/render";
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { hasEnvironment } from "../../release/environment";
-import { usesTls } from "../../security/stages";
+import { usesTls } from "../../core/tls-stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
 import {

@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import type { ServiceFiles } from "../../core/service";
-import { offersTls, usesTls } from "../../security/stages";
+import { offersTls, usesTls } from "../../core/tls-stages";
 import { policyFile } from "../oslo";
 
 /** Neutron's rules, where they differ from its own. */

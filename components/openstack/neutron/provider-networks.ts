@@ -2,7 +2,7 @@ import * as openstack from "@pulumi/openstack";
 import * as pulumi from "@pulumi/pulumi";
 import type { ProviderNetwork } from "../../config/providers";
 import { isVersion6 } from "../../config/spans";
-import type { Context } from "../../core/deploy";
+import type { Context } from "../../core/context";
 import { apiOptions } from "../registration";
 
 /** The options `providerNetworks` and `neutron.ipv6Pool` in Neutron. */

@@ -1,7 +1,7 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
-import { once } from "../../config/once";
+import { once } from "../../util/once";
 import { operatorOptions } from "../../core/options";
-import { type IniSections, merged } from "../../core/render";
+import { type IniSections, merged } from "../../util/render";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { groupsOf } from "../../config/groups";
 

@@ -1,6 +1,6 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { groupsOf } from "../../config/groups";
-import { once } from "../../config/once";
+import { once } from "../../util/once";
 import {
   type Check,
   scriptFile,
@@ -8,13 +8,13 @@ import {
   withParams,
   sortedJson,
 } from "../../core/document";
-import type { Host } from "../../hosts/host";
-import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../core/render";
+import type { Host } from "../../core/host";
+import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../util/render";
 import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { checksPatches, hasEnvironment, pythonProgram } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
-import { usesTls } from "../../security/stages";
+import { usesTls } from "../../core/tls-stages";
 import { startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { sharedLocks, usesMultipath } from "../cinder-backends/attaching";

@@ -1,9 +1,9 @@
 import type { Cloud } from "../../config";
-import { type IniSections, lines, secret } from "../../core/render";
+import { type IniSections, lines, secret } from "../../util/render";
 import type { ServiceFiles, Target } from "../../core/service";
 import { hasEnvironment } from "../../release/environment";
 import { identitySecret, trustText } from "../../security/identities";
-import { offersTls, usesTls } from "../../security/stages";
+import { offersTls, usesTls } from "../../core/tls-stages";
 
 /** QEMU's TLS, for consoles and live migration. It reads these files when a server starts or moves. */
 

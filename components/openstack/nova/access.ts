@@ -1,8 +1,8 @@
 import type { Cloud } from "../../config";
-import type { IniSections } from "../../core/render";
+import type { IniSections } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { identityPath, trustPath } from "../../security/identities";
-import { offersTls, requiresTls } from "../../security/stages";
+import { offersTls, requiresTls } from "../../core/tls-stages";
 import { policyFile } from "../oslo";
 
 /** What accounts without the role admin may do in Nova. */

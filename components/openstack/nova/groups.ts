@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../../config";
 import { type Group, groupsOf, type PciDevice } from "../../config/groups";
-import { type IniSections, merged } from "../../core/render";
+import { type IniSections, merged } from "../../util/render";
 
 /** What compute groups add to nova.conf and to flavors. */
 

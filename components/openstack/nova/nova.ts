@@ -1,9 +1,9 @@
 import { type Cloud, hostsWith } from "../../config";
-import type { Host } from "../../hosts/host";
-import { type IniSections, merged, secret } from "../../core/render";
+import type { Host } from "../../core/host";
+import { type IniSections, merged, secret } from "../../util/render";
 import type { Service } from "../../core/service";
-import { listenAddress } from "../../security/ports";
-import { offersTls } from "../../security/stages";
+import { listenAddress } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";

@@ -1,9 +1,9 @@
 import type { Cloud } from "../../config";
 import { scriptFile } from "../../core/document";
-import type { IniSections } from "../../core/render";
+import type { Upgrade } from "../../core/operations";
+import type { IniSections } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { hasEnvironment, packagedFile } from "../../release/environment";
-import type { Upgrade } from "../../release/upgrade";
 
 /** What differs between Nova's releases, and how it moves between them. */
 

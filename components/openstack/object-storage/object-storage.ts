@@ -1,9 +1,9 @@
 import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { type IniSections, programUnit, secret, unitPath } from "../../core/render";
+import { type IniSections, programUnit, secret, unitPath } from "../../util/render";
 import { PROXIED, type Service, tcp } from "../../core/service";
 import { localUrl, peerUrl, vipUrl } from "../../core/url";
-import { listenAddress } from "../../security/ports";
+import { listenAddress } from "../../core/ports";
 import { cephConf } from "../../shared/ceph-client/ceph-client";
 import { KEYSTONE_PORT, keystoneUrl, loginOf } from "../oslo";
 import { tempest } from "./tempest";

@@ -1,4 +1,4 @@
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { hasEnvironment } from "../../release/environment";

@@ -1,9 +1,9 @@
 import type { Cloud, HostConfig } from "../../config";
-import { lines, secret } from "../../core/render";
+import { lines, secret } from "../../util/render";
 import { vipUrl } from "../../core/url";
 import { hasEnvironment, prefix, sitePackages } from "../../release/environment";
-import { listenAddress } from "../../security/ports";
-import { offersTls } from "../../security/stages";
+import { listenAddress } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 import { KEYSTONE_PORT } from "../oslo";
 
 /** An Apache of its own, in which mod_auth_openidc passes a user's claims to a Keystone. */

@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { programUnit, unitPath } from "../../core/render";
+import { programUnit, unitPath } from "../../util/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { localUrl } from "../../core/url";
 import { sandbox } from "../../security/sandbox";

@@ -1,10 +1,10 @@
 import type { Cloud, HostConfig } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import type { Host } from "../../hosts/host";
-import { lines } from "../../core/render";
+import type { Host } from "../../core/host";
+import { lines } from "../../util/render";
 import { inClear, type Service, type ServiceFiles, udp } from "../../core/service";
 import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { offersTls, usesTls } from "../../security/stages";
+import { offersTls, usesTls } from "../../core/tls-stages";
 import { ovnDatabase } from "../ovn/connections";
 import { ovnProbeMs } from "../ovn/ovn";
 import { hasOwnEndpoints, tunnelEndpoint } from "../../hosts/peers";

@@ -2,9 +2,9 @@ import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { DEFAULT_ZONE, zonesOf } from "../../config/groups";
 import { EXTERNAL, physicalNetworksOn } from "../../config/layout";
 import { scriptFile } from "../../core/document";
-import { digest, dropInPath, lines, programUnit, slowerPolling, unitPath } from "../../core/render";
+import { digest, dropInPath, lines, programUnit, slowerPolling, unitPath } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
-import type { Host } from "../../hosts/host";
+import type { Host } from "../../core/host";
 import { hasOwnEndpoints, unforgeable } from "../../hosts/peers";
 
 /** A host's bridges to the physical networks. */

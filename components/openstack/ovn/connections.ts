@@ -1,7 +1,7 @@
 import { type Cloud, hostsWith } from "../../config";
-import type { IniSections } from "../../core/render";
+import type { IniSections } from "../../util/render";
 import { identityPath, TRUST_CONTROLLERS, trustPath } from "../../security/identities";
-import { offersTls, requiresTls, usesTls } from "../../security/stages";
+import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
 
 /** How clients reach OVN's databases. At the port for chassis, the southbound one lets a host change only its own rows. */
 export const ENTRANCES = {

@@ -1,8 +1,8 @@
 import { type Cloud, otherControllers } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
-import type { Host } from "../../hosts/host";
-import { dropInPath, lines } from "../../core/render";
+import type { Host } from "../../core/host";
+import { dropInPath, lines } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
@@ -10,7 +10,7 @@ import {
   type ServiceFiles,
   tcp,
 } from "../../core/service";
-import { usesTls } from "../../security/stages";
+import { usesTls } from "../../core/tls-stages";
 import {
   clientPort,
   commandTls,

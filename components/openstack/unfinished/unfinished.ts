@@ -1,5 +1,5 @@
 import { type Check, scriptFile } from "../../core/document";
-import { lines, unitPath } from "../../core/render";
+import { lines, unitPath } from "../../util/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { pythonProgram } from "../../release/environment";
 import { trusting } from "../../security/sandbox";

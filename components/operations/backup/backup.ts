@@ -1,7 +1,7 @@
 import { DEBIANS_RELEASE } from "../../config/release";
 import { type Check, withParams } from "../../core/document";
 import { type Job, jobFiles, jobFolder, scriptsOf, timersOf } from "../../core/jobs";
-import { MANAGED } from "../../core/render";
+import { MANAGED } from "../../util/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { ENVIRONMENTS } from "../../release/environment";
 import { others } from "../../secrets/versions";

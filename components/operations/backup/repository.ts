@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { type Files, scriptFile } from "../../core/document";
-import { secret } from "../../core/render";
+import { secret } from "../../util/render";
 
 /** The one file in each kind of snapshot. docs/backup.md has the format. */
 export const CONTROL_PLANE = "control-plane.mbstream";

@@ -1,4 +1,4 @@
-import { dropInPath, lines } from "../../core/render";
+import { dropInPath, lines } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 
 /** Debian's unit of Prometheus or one of its helpers, with the plan's flags. */

@@ -1,11 +1,11 @@
 import { healthTask, noticeTasks } from "../../core/checks";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import { jobFiles, jobFolder, timersOf } from "../../core/jobs";
-import { dropInPath } from "../../core/render";
+import { dropInPath } from "../../util/render";
 import { runsOn } from "../../core/runs-on";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { localUrl } from "../../core/url";
-import { listenAddress } from "../../security/ports";
+import { listenAddress } from "../../core/ports";
 import { withFlags } from "./daemon";
 import { operations, PORT } from "./operations";
 

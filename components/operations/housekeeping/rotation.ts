@@ -1,4 +1,4 @@
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import type { ServiceFiles, Target } from "../../core/service";
 
 /** Debian's packages rotate their logs by the day or the week, however large they get. */

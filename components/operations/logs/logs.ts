@@ -1,5 +1,5 @@
 import { type Check, withParams } from "../../core/document";
-import { lines, programUnit, unitPath } from "../../core/render";
+import { lines, programUnit, unitPath } from "../../util/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { operations } from "./operations";
 

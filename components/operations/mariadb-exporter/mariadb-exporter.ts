@@ -1,8 +1,8 @@
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, ini } from "../../core/render";
+import { dropInPath, ini } from "../../util/render";
 import type { Service } from "../../core/service";
 import { localUrl } from "../../core/url";
-import { listenAddress } from "../../security/ports";
+import { listenAddress } from "../../core/ports";
 import { withFlags } from "../exporters/daemon";
 import { operations, PORT } from "./operations";
 

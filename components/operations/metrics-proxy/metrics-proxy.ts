@@ -3,8 +3,8 @@ import type { Service } from "../../core/service";
 import { section } from "../../ha/haproxy/section";
 import { offered, proxyService } from "../../ha/tls-proxy/proxy";
 import { identityPath, trustPath } from "../../security/identities";
-import { metricsPorts } from "../../security/ports";
-import { offersTls } from "../../security/stages";
+import { metricsPorts } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 
 const FILES = [identityPath("host"), trustPath("scrapers")] as const;
 

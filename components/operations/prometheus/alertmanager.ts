@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { type Receiver, receiverSecret } from "../../config/given-secrets";
-import { secret } from "../../core/render";
+import { secret } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 
 /** Who gets which alert. */

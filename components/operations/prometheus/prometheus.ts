@@ -1,6 +1,6 @@
 import { otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, yaml } from "../../core/render";
+import { dropInPath, yaml } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   PROXIED,
@@ -17,8 +17,8 @@ import {
   tlsSecrets,
   TRUST_CONTROLLERS,
 } from "../../security/identities";
-import { listenAddress, peerPort } from "../../security/ports";
-import { usesTls } from "../../security/stages";
+import { listenAddress, peerPort } from "../../core/ports";
+import { usesTls } from "../../core/tls-stages";
 import { withFlags } from "../exporters/daemon";
 import { alertmanagerConf, receiverFiles, SECRETS } from "./alertmanager";
 import { ALERTS_PORT, operations, PORT } from "./operations";

@@ -5,8 +5,8 @@ import { hostsRunning } from "../../core/runs-on";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { identityPath, trustPath } from "../../security/identities";
-import { peerPort } from "../../security/ports";
-import { usesTls } from "../../security/stages";
+import { peerPort } from "../../core/ports";
+import { usesTls } from "../../core/tls-stages";
 import { PORT } from "./operations";
 
 /** What a Prometheus has to know of a cloud, be it the cloud's own or the site's. */

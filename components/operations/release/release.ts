@@ -4,7 +4,7 @@ import { hasEnvironment, lockOf, prefix } from "../../release/environment";
 
 const check: Check = (cloud) => ({ params: { home: prefix(cloud) }, verify: "release/verify.sh" });
 
-/** The Python environment of a release that Debian doesn't have. components/release has how a cloud moves between releases. */
+/** The Python environment of a release that Debian doesn't have. components/engine/moves.ts has how a cloud moves between releases. */
 export const release: Service = {
   name: "release",
   layer: "operations",

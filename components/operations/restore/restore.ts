@@ -1,40 +1,15 @@
-import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../config";
-import { restoreOf } from "../../config/restore";
+import { type Cloud, hostsWith } from "../../config";
+import { restoreOf, tagOf } from "../../config/restore";
 import type { StepContent } from "../../core/document";
 import type { Service, StagePlan } from "../../core/service";
 import { clusterOf, rbdOptions } from "../../shared/ceph-client/cluster";
-import { monitors } from "../../shared/ceph-client/ceph-client";
 import { BACKUP_SECONDS } from "../backup/backup";
 import { CONTROL_PLANE } from "../backup/repository";
+import { losesAllMonitors } from "../../shared/ceph/restored";
 
-export function losesAllMonitors({ hosts }: Pick<Cloud, "hosts">): boolean {
-  const all = monitors(hosts);
-  return all.length > 0 && all.every(({ roles }) => roles.includes("controller"));
-}
-
-/** Hosts with OSDs that a restore doesn't reinstall, while it rebuilds all monitors. */
-export function otherStorageHosts(cloud: Cloud): HostConfig[] {
-  return presentHosts(hostsWith(cloud, "storage")).filter(
-    ({ roles }) => losesAllMonitors(cloud) && !roles.includes("controller"),
-  );
-}
-
-/** On such a host: its maps while they are carried to the repository, and then the tag that they have there. */
+/** On one of the `otherStorageHosts`: its maps while they are carried to the repository, and then the tag that they have there. */
 export const OFFER = "/var/lib/openstack-ha/ceph/offer.tar.gz";
 export const OFFERED = "/var/lib/openstack-ha/ceph-offered";
-
-export const tagOf = ({ id, rebuild }: { id: string; rebuild: number }): string =>
-  `restore-${id.slice(0, 8)}-${rebuild}`;
-
-/** For the steps of Ceph's daemons on such a host. They run again, and get keys that the new monitors know. */
-export function restoredParam(
-  cloud: Cloud,
-  { name }: Pick<HostConfig, "name">,
-): { restored?: string } {
-  const restored = restoreOf(cloud);
-  const isOther = otherStorageHosts(cloud).some((host) => host.name === name);
-  return restored && isOther ? { restored: tagOf(restored) } : {};
-}
 
 function protectParams(cloud: Cloud): NonNullable<StepContent["params"]> {
   const { pools, tiers } = clusterOf(cloud);

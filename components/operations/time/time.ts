@@ -1,6 +1,6 @@
 import { otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, lines } from "../../core/render";
+import { dropInPath, lines } from "../../util/render";
 import { inClear, type Service, type ServiceFiles, type Target, udp } from "../../core/service";
 import { operations } from "./operations";
 

@@ -5,7 +5,7 @@ import {
   notClosedBy,
   withoutCreditForPython,
 } from "../../config/update-record";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 import type { Service } from "../../core/service";
 import { hasEnvironment } from "../../release/environment";
 import { release } from "../release/release";

@@ -1,9 +1,9 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import type { Check } from "../../core/document";
-import { type IniSections, secret, uuidFor } from "../../core/render";
+import { type IniSections, secret, uuidFor } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
 import { isLeaving } from "../../config/storage";
-import { requiresTls } from "../../security/stages";
+import { requiresTls } from "../../core/tls-stages";
 import { type Cluster, clusterOf, rbdOptions } from "./cluster";
 
 /** Most monitors that take part in each decision. */

@@ -1,5 +1,5 @@
 import type { Cloud } from "../../config";
-import { uuidFor } from "../../core/render";
+import { uuidFor } from "../../util/render";
 
 /** The Ceph cluster as its clients see it, be it the cloud's own or not. */
 export interface Cluster {

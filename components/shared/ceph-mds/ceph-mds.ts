@@ -1,7 +1,7 @@
 import { isLeaving } from "../../config/storage";
 import { type Check, withParams } from "../../core/document";
 import type { Service } from "../../core/service";
-import { restoredParam } from "../../operations/restore/restore";
+import { restoredParam } from "../ceph/restored";
 
 export const FILE_SYSTEM = "shares";
 /** In the order of `ceph fs new`. */

@@ -7,8 +7,8 @@ import {
   withParams,
 } from "../../core/document";
 import type { Task } from "../../core/jobs";
-import type { Host } from "../../hosts/host";
-import { lines, secret, uuidFor } from "../../core/render";
+import type { Host } from "../../core/host";
+import { lines, secret, uuidFor } from "../../util/render";
 import {
   encrypted,
   type InCeph,
@@ -17,9 +17,8 @@ import {
   type ServiceFiles,
   tcp,
 } from "../../core/service";
-import { restoredParam } from "../../operations/restore/restore";
-import { LOOPBACK } from "../../security/ports";
-import { usesTls } from "../../security/stages";
+import { LOOPBACK } from "../../core/ports";
+import { usesTls } from "../../core/tls-stages";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
 import { isLeaving } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
@@ -27,6 +26,7 @@ import { operatorOptions } from "../../core/options";
 import { cephDevices } from "../../config/hosts";
 import { luksFiles, luksScripts, luksSecrets } from "./luks";
 import { operations } from "./operations";
+import { restoredParam } from "./restored";
 
 const MSGR2 = encrypted("msgr2 secure, a key of Ceph");
 

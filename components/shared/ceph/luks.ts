@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import { scriptFile } from "../../core/document";
-import { lines, secret } from "../../core/render";
+import { lines, secret } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { others } from "../../secrets/versions";
 

@@ -2,8 +2,8 @@ import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
-import type { Host } from "../../hosts/host";
-import { type IniSections, programUnit, slowerPolling, unitPath, URGENT } from "../../core/render";
+import type { Host } from "../../core/host";
+import { type IniSections, programUnit, slowerPolling, unitPath, URGENT } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
@@ -14,7 +14,7 @@ import {
 } from "../../core/service";
 import { hostUrl, url } from "../../core/url";
 import { tlsSecrets } from "../../security/identities";
-import { offersTls, requiresTls } from "../../security/stages";
+import { offersTls, requiresTls } from "../../core/tls-stages";
 import { galeraTls, MARIADB_CERTIFICATES, mariadbTlsFiles, serverTls } from "./tls";
 
 const CHECK_PORT = 9200;

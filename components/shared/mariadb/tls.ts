@@ -1,8 +1,8 @@
 import type { Cloud, HostConfig } from "../../config";
-import { ini, type IniSections } from "../../core/render";
+import { ini, type IniSections } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { identityFile, identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { offersTls, requiresTls, usesTls } from "../../security/stages";
+import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
 
 /** TLS for MariaDB's clients, for Galera, and for the copy that a new member gets. */
 

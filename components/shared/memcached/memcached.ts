@@ -1,11 +1,10 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath, lines, URGENT } from "../../core/render";
+import { dropInPath, lines, URGENT } from "../../util/render";
 import { PROXIED, type Service, tcp } from "../../core/service";
-import { listenAddress, LOOPBACK } from "../../security/ports";
-import { requiresTls, usesTls } from "../../security/stages";
+import { listenAddress, LOOPBACK, MEMCACHED_PORT, tunnelPort } from "../../core/ports";
+import { requiresTls, usesTls } from "../../core/tls-stages";
 
-export const MEMCACHED_PORT = 11211;
 const files = ["/etc/memcached.conf", dropInPath("memcached")];
 
 /** For values that no other controller has to invalidate. Its clients never wait for a dead host. */
@@ -74,9 +73,6 @@ export const memcached: Service = {
     },
   },
 };
-
-/** On loopback, where the TLS proxy leads to the cache of the controller with this index. */
-export const tunnelPort = (index: number): number => 11301 + index;
 
 /** The list that clients are given. A value's place follows from the order alone. */
 export function memcachedServers(cloud: Cloud, here: Pick<HostConfig, "name">): string {

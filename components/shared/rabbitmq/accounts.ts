@@ -1,8 +1,8 @@
 import type { Cloud } from "../../config";
-import { secretCatalogue } from "../../config/secret-names";
+import { secretsOf } from "../../config/secret-names";
 import type { Target } from "../../core/service";
 import { generationOf, others } from "../../secrets/versions";
-import { offersTls, requiresTls, usesTls } from "../../security/stages";
+import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
 
 /** Who logs in to RabbitMQ, and where. */
 
@@ -35,7 +35,7 @@ export function busAccount(cloud: Cloud, service: string): Account {
 }
 
 export function busAccounts({ cloud, services }: Target): Account[] {
-  const clients = services.filter(({ name }) => `${name}-bus` in secretCatalogue);
+  const clients = services.filter(({ name }) => `${name}-bus` in secretsOf(cloud.catalogue));
   return [
     ...(requiresTls(cloud) ? [] : [SHARED]),
     ...(offersTls(cloud) ? clients.map(({ name }) => own(name)) : []),

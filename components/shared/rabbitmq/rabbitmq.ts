@@ -1,8 +1,8 @@
 import { type Cloud, hostsWith } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
-import type { Host } from "../../hosts/host";
-import { dropInPath, lines, MANAGED, secret, slowerPolling } from "../../core/render";
+import type { Host } from "../../core/host";
+import { dropInPath, lines, MANAGED, secret, slowerPolling } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
@@ -12,8 +12,8 @@ import {
   tcp,
 } from "../../core/service";
 import { tlsSecrets } from "../../security/identities";
-import { listenAddress } from "../../security/ports";
-import { offersTls } from "../../security/stages";
+import { listenAddress } from "../../core/ports";
+import { offersTls } from "../../core/tls-stages";
 import { AMQP, busAccounts } from "./accounts";
 import { METRICS_PORT, operations } from "./operations";
 import {

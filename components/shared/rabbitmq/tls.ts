@@ -1,7 +1,7 @@
 import type { Cloud, HostConfig } from "../../config";
 import type { ServiceFiles } from "../../core/service";
 import { identityFile, identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { offersTls, requiresTls } from "../../security/stages";
+import { offersTls, requiresTls } from "../../core/tls-stages";
 import { AMQP } from "./accounts";
 
 /** TLS for RabbitMQ's clients, and between its nodes. Streams follow the nodes. */

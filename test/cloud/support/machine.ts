@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
-import { scriptPath } from "../../../components/core/paths";
+import { scriptPath } from "../../../components/util/paths";
 
 /** What a lab could leave behind on the machine: everything that `destroy` has to take away. */
 export type Residue = Readonly<Record<string, readonly string[]>>;

@@ -4,7 +4,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { withoutSecrets } from "../../../cli/project/room";
-import { ROOT, cloudFolder } from "../../../components/core/paths";
+import { ROOT, cloudFolder } from "../../../components/util/paths";
 
 /** Leave the stack after the tests, and use it again in the next run. */
 const KEEP = process.env.KEEP_LAB === "1";

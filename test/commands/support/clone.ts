@@ -3,9 +3,9 @@ import * as os from "node:os";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
 import { linkProject } from "../../../cli/project/room";
-import { PACKAGE } from "../../../components/core/paths";
-import { collect } from "../../../components/core/process";
-import { quoted } from "../../../components/core/text";
+import { PACKAGE } from "../../../components/util/paths";
+import { collect } from "../../../components/util/process";
+import { quoted } from "../../../components/util/text";
 import { dependencies, devDependencies } from "../../../package.json";
 
 export const STACK_FILE = "Pulumi.dev.yaml";

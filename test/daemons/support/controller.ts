@@ -1,9 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import type { Cloud } from "../../../components/config";
+import { service } from "../../../components/core/catalogue";
 import { noticeTasks } from "../../../components/core/checks";
 import { RUNNER } from "../../../components/core/document";
 import { taskDocument } from "../../../components/core/jobs";
-import { service } from "../../../components/services";
+import { BUILT_IN } from "../../../components/services";
 import type { Image } from "../../unit/support/image";
 import type { Planned } from "../../unit/support/plan";
 import { until } from "./member";
@@ -77,7 +78,7 @@ sysctl -q net.ipv4.ip_nonlocal_bind=1; ip address add ${stack.cloud.vips.public}
   notices(): string {
     const { cloud } = this.stack;
     const where = { cloud, host: cloud.hosts.find(({ name }) => name === this.name)! };
-    const tasks = noticeTasks(where, [service("acme"), service("haproxy")]);
+    const tasks = noticeTasks(where, [service(BUILT_IN, "acme"), service(BUILT_IN, "haproxy")]);
     return this.check(tasks.map((task) => JSON.stringify(taskDocument(where, task))))
       .flatMap(({ differences, facts }) => [...facts, ...differences.map(({ found }) => found)])
       .join("\n");

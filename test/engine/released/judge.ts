@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isBundle } from "../../../components/core/bundle";
-import { PACKAGE } from "../../../components/core/paths";
+import { PACKAGE } from "../../../components/util/paths";
 import { unbundled } from "../../../plan/bundles";
 import { type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
 import { type Recording, Site } from "./site";

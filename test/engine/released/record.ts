@@ -5,7 +5,7 @@ import * as os from "node:os";
 import * as path from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { openssl } from "../../../cli/commands/certificate";
-import { PACKAGE } from "../../../components/core/paths";
+import { PACKAGE } from "../../../components/util/paths";
 import { PARALLEL } from "../../../components/core/pulumi";
 import { skipping } from "../../../components/guards/skip";
 import { tlsKey } from "../../../components/secrets";

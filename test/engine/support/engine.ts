@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import type { Outcome as Ended } from "../../../components/core/process";
+import type { Outcome as Ended } from "../../../components/util/process";
 import { stackFileText, type Options, SEED } from "../../fixtures/config/fixtures";
 import { runPulumi } from "../../../components/core/pulumi";
 import { linkProject, ownEnvironment } from "../../../cli/project/room";

@@ -10,7 +10,7 @@ import { eventually } from "../../../components/access/openstack";
 import { knownHosts, sshConfig } from "../../../components/access/credentials";
 import { Project } from "../../engine/support/engine";
 import { type Options, optionsOf, parsedCloud, SEED } from "../../fixtures/config/fixtures";
-import { ROOT } from "../../../components/core/paths";
+import { ROOT } from "../../../components/util/paths";
 
 /** Bare metal for a test: the lab hosts of a stack that deploys nothing on them. */
 export class Machines {

@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { eventually } from "../../../components/access/openstack";
-import { scriptPath } from "../../../components/core/paths";
-import { collect } from "../../../components/core/process";
+import { scriptPath } from "../../../components/util/paths";
+import { collect } from "../../../components/util/process";
 
 export const BMC_PASSWORD = randomBytes(8).toString("hex");
 

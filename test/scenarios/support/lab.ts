@@ -5,7 +5,7 @@ import test from "ava";
 import { stackCloud } from "../../../cli/project/stack";
 import { eventually, type Json, type Thing } from "../../../components/access/openstack";
 import { hostsWith, type NetworkName } from "../../../components/config";
-import { cloudFolder } from "../../../components/core/paths";
+import { cloudFolder } from "../../../components/util/paths";
 import { type Options, optionsOf } from "../../fixtures/config/fixtures";
 import { Site } from "../../sites/support/site";
 import { moveTo } from "../../support/kept";

@@ -2,9 +2,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { onHost } from "../../../components/access/ssh";
 import type { HostConfig } from "../../../components/config";
+import { servicesOf } from "../../../components/core/catalogue";
 import { CONTROLLERS_ONLY, type Port } from "../../../components/core/service";
-import { metricsPorts, proxyPort } from "../../../components/security/ports";
-import { servicesOf } from "../../../components/services";
+import { metricsPorts, proxyPort } from "../../../components/core/ports";
 import type { Lab } from "../../support/lab";
 
 const BY_PORT: Record<number, string> = {

@@ -9,8 +9,8 @@ import { type Lab, openLab, run } from "../../support/lab";
 import { type Guest, Guests } from "../../../components/access/guests";
 import type { ExecutionContext } from "ava";
 import { floatingNetwork } from "../../../components/config/providers";
-import { collect } from "../../../components/core/process";
-import { ROOT } from "../../../components/core/paths";
+import { collect } from "../../../components/util/process";
+import { ROOT } from "../../../components/util/paths";
 import { shortName } from "../../../components/config";
 
 /** A lab in the shape of a site. */

@@ -1,4 +1,5 @@
-import { optionalServices } from "../../../components/config/secret-names";
+import { optionalServices } from "../../../components/config/catalogue";
+import { BUILT_IN } from "../../../components/services";
 import { HOST_KEY, readStackFile, type Options } from "../../fixtures/config/fixtures";
 
 /** The clouds whose files are kept as snapshots and shown to the daemons' own checkers. */
@@ -240,7 +241,7 @@ export const five: SnapshotCloud = {
         },
       ],
     },
-    services: [...optionalServices],
+    services: [...optionalServices(BUILT_IN)],
     config: {
       "nova.conf": { libvirt: { hw_disk_discard: "unmap" } },
       "controller/ceph.conf": { global: { debug_ms: 0 } },

@@ -1,10 +1,11 @@
-import { contentOf, stagesOf } from "../../../components/core/contents";
-import type { Context } from "../../../components/core/deploy";
+import { servicesOf } from "../../../components/core/catalogue";
+import type { Context } from "../../../components/core/context";
+import { contentOf, stagesOf } from "../../../components/engine/contents";
 import { RUNNER } from "../../../components/core/document";
 import { bmcFencing } from "../../../components/hosts/fencing";
-import type { Host } from "../../../components/hosts/host";
-import { servicesOf } from "../../../components/services";
+import type { Host } from "../../../components/core/host";
 import type { Cloud } from "../../../components/config";
+import { BUILT_IN } from "../../../components/services";
 import type { ResourceState } from "../../../plan/plan";
 import { eventsOf } from "../../../plan/report/events";
 import { type Options, set } from "../../fixtures/config/fixtures";
@@ -70,7 +71,7 @@ function effect(
   before: ReadonlyMap<string, ResourceState>,
   after: ReadonlyMap<string, ResourceState>,
 ): string {
-  const events = eventsOf({
+  const events = eventsOf(BUILT_IN, {
     steps: [...after].map(([urn, newState]) => {
       return { op: "update", urn, oldState: before.get(urn)!, newState };
     }),

@@ -1,5 +1,5 @@
 import type { Cloud } from "../../../components/config";
-import { once } from "../../../components/config/once";
+import { once } from "../../../components/util/once";
 import { parsedCloud } from "../../fixtures/config/fixtures";
 import { clouds, type SnapshotCloud } from "./clouds";
 import { planOf, type Planned } from "./plan";

@@ -1,4 +1,4 @@
-import { once } from "../../../components/config/once";
+import { once } from "../../../components/util/once";
 import { table } from "../../../tools/architecture";
 import { type Planned, stepsOf } from "./plan";
 

@@ -1,9 +1,10 @@
 import type { Command } from "commander";
 import type { JsonSchema } from "../../../components/config/schema";
-import type { Rule } from "../../../components/guards/rules";
+import { secretsOf } from "../../../components/config/secret-names";
+import type { Rule } from "../../../components/core/rule";
+import { BUILT_IN } from "../../../components/services";
 import { table } from "../../../tools/architecture";
 import { FORMER } from "../../../components/config/former";
-import { secretCatalogue } from "../../../components/config/secret-names";
 
 /** Reference documents, which docs.test.ts writes and compares. */
 
@@ -37,7 +38,7 @@ export function optionsReference(
 }
 
 function secretsTable(): string {
-  const rows = Object.entries(secretCatalogue)
+  const rows = Object.entries(secretsOf(BUILT_IN))
     .filter(([, { kind, of }]) => of === undefined && kind !== "certificate")
     .map(([name, { fixed, kind, meaning, per }]) => [
       `\`${name}${per === "host" ? "-HOST" : per === "name" ? (name === "volume" ? "-BACKEND-OPTION" : "-NAME") : ""}\``,

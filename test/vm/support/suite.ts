@@ -7,8 +7,8 @@ import { stackCloud } from "../../../cli/project/stack";
 import { stackOutputs, stackSecrets } from "../../../cli/project/state";
 import { OpenStack } from "../../../components/access/openstack";
 import { onHost, sshConfig } from "../../../components/access/ssh";
-import { ROOT } from "../../../components/core/paths";
-import { collect } from "../../../components/core/process";
+import { ROOT } from "../../../components/util/paths";
+import { collect } from "../../../components/util/process";
 import { keystoneUrl } from "../../../components/openstack/oslo";
 import { plainAuthorities } from "../../../components/guards/certificate";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { eventually } from "../../../components/access/openstack";
-import { quoted } from "../../../components/core/text";
+import { quoted } from "../../../components/util/text";
 import type { Image } from "../../unit/support/image";
 
 /** Boots a host's image with Debian's kernel, which has what a container lacks: iSCSI, NFS and the device mapper. */

@@ -1,17 +1,20 @@
 import type { Cloud } from "../config";
-import type { Host } from "../hosts/host";
-import { hostsRunning, servicesIn, servicesOf } from "../services";
-import type { Context } from "./deploy";
-import { type Files, secretsIn, type Stage, type StepContent } from "./document";
-import { operatorOptions, osloValidator } from "./options";
-import { ini, merged } from "./render";
+import { servicesIn, servicesOf } from "../core/catalogue";
+import type { Context } from "../core/context";
+import type { Host } from "../core/host";
+import { hostsRunning } from "../core/runs-on";
+import { onDebian } from "../release/environment";
+import { osloValidator } from "../release/validator";
+import { type Files, secretsIn, type Stage, type StepContent } from "../core/document";
+import { operatorOptions } from "../core/options";
+import { ini, merged } from "../util/render";
 import {
   installContent,
   type Service,
   type ServiceFiles,
   type StagePlan,
   type Target,
-} from "./service";
+} from "../core/service";
 
 /** What a service's stages send to a host, with the operator's options merged in. Pure. */
 
@@ -29,12 +32,19 @@ export function secretNames(context: Context, host: Host): readonly string[] {
 }
 
 export function contentOf(context: Context, entry: Service, stage: Stage, host: Host): StepContent {
-  const { files, ...content } = planOf(entry, stage).content(target(context, entry, host));
-  return files ? { ...content, files: rendered(files, context.cloud, host) } : content;
+  const given = target(context, entry, host);
+  const { files, ...content } = planOf(entry, stage).content(given);
+  return files ? { ...content, files: rendered(files, given.cloud, host) } : content;
 }
 
 function target({ cloud, hosts }: Context, entry: Service, host: Host): Target {
-  return { cloud, host, hosts, peers: hostsRunning({ hosts }, entry), services: servicesIn(cloud) };
+  return {
+    cloud: entry.fromDebian ? onDebian(cloud) : cloud,
+    host,
+    hosts,
+    peers: hostsRunning({ hosts }, entry),
+    services: servicesIn(cloud),
+  };
 }
 
 export function iniFiles(context: Context): [Host, string][] {
@@ -52,7 +62,7 @@ export function iniFiles(context: Context): [Host, string][] {
 function rendered(files: ServiceFiles, cloud: Cloud, host: Host): Files {
   return Object.fromEntries(
     Object.entries(files).map(([path, { content, options, ...file }]) => {
-      if (typeof content === "string") return [path, { ...file, content }];
+      if (typeof content !== "object") return [path, { ...file, content }];
       const own = operatorOptions(cloud, host, path);
       const checked = own.length > 0 && options ? { validate: osloValidator(options, cloud) } : {};
       return [path, { ...file, ...checked, content: ini(merged([content, ...own])) }];

@@ -1,13 +1,14 @@
 import { presentHosts } from "../config";
-import { remember } from "../config/once";
-import type { Host } from "../hosts/host";
+import { type Purposes, service, servicesIn } from "../core/catalogue";
+import type { Context } from "../core/context";
+import { hostsRunning } from "../core/runs-on";
+import { remember } from "../util/once";
+import type { Host } from "../core/host";
 import type { History } from "../release/history";
-import { Moves } from "../release/moves";
-import { offersTls } from "../security/stages";
-import { hostsRunning, service, type ServiceName, servicesIn } from "../services";
-import type { BundleKind } from "./bundle";
+import { Moves } from "./moves";
+import { offersTls } from "../core/tls-stages";
+import type { BundleKind } from "../core/bundle";
 import { contentOf, planOf, stagesOf } from "./contents";
-import type { Context } from "./deploy";
 import {
   type DocumentArgs,
   documentFor,
@@ -15,10 +16,10 @@ import {
   type Stage,
   type StepContent,
   type StepDocument,
-} from "./document";
-import { removedServices, stopContent } from "./removal";
-import { digest } from "./render";
-import { isApi, type Service, type StepName } from "./service";
+} from "../core/document";
+import { stopContent, stoppingOn } from "../core/removal";
+import { digest } from "../util/render";
+import { isApi, type Service, type StepName } from "../core/service";
 
 /** A stage of a service on a host. */
 export interface PlannedStep {
@@ -38,7 +39,7 @@ export interface PlannedStep {
 export type Awaited =
   | PlannedStep
   /** This service's account and endpoints in Keystone. */
-  | { readonly registered: ServiceName }
+  | { readonly registered: string }
   /** The release's environment on this host. */
   | { readonly copied: Host };
 
@@ -51,26 +52,29 @@ export class Order {
   private readonly stages = new Map<StepName, ReadonlyMap<string, PlannedStep>>();
   private readonly unfinished = new Set<StepName>();
   private readonly moves: Moves;
+  private readonly purposes: Purposes;
 
   constructor(
     private readonly context: Context,
     releases: History,
   ) {
+    const { catalogue } = context.cloud;
+    const { checks, proxy } = (this.purposes = catalogue.purposes);
     this.moves = new Moves(context, releases, this);
     for (const entry of servicesIn(context.cloud))
       for (const stage of stagesOf(entry)) this.on(stepName(entry, stage));
-    // A service that was removed stops once no HAProxy sends requests to it, and its host no longer checks it.
-    for (const entry of removedServices(context))
-      for (const host of presentHosts(hostsRunning(context, entry)))
+    // A service that was removed stops once no proxy sends requests to it, and its host no longer checks it.
+    for (const entry of catalogue.services)
+      for (const host of stoppingOn(context, entry))
         this.add(entry, "stop", host, stopContent(entry, context.cloud, host), [
-          ...this.onAll("haproxy.start"),
-          ...this.here("exporters.start", host),
+          ...this.onAll(`${proxy}.start`),
+          ...this.here(`${checks}.start`, host),
           ...(entry.removal?.afterAll ?? []).flatMap((name) => this.onAll(name)),
         ]);
     this.moves.addAll();
   }
 
-  /** One step. It also waits until `base` has configured its host. */
+  /** One step. It also waits until its host is configured. */
   add(
     entry: Service,
     stage: Stage,
@@ -80,12 +84,13 @@ export class Order {
   ): PlannedStep {
     const { cloud, secrets: secretsFrom } = this.context;
     const { timeFactor } = cloud;
+    const { host: first } = this.purposes;
     const args = { ...content, host, secretsFrom, service: entry.name, stage, timeFactor };
     const step = {
       name: `${entry.name}-${stage}-${host.name}`,
       ...{ entry, stage, host },
       document: documentFor(args),
-      after: [...(entry.name === "base" ? [] : this.here("base.configure", host)), ...after],
+      after: [...(entry.name === first ? [] : this.here(`${first}.configure`, host)), ...after],
       bundle: bundleOf(entry, stage, host),
     };
     this.steps.push(step);
@@ -116,8 +121,8 @@ export class Order {
         throw new Error(`these steps wait for each other: ${chain}`);
       }
       this.unfinished.add(name);
-      const [of, stage] = name.split(".") as [ServiceName, Stage];
-      const made = this.plan(service(of), stage);
+      const [of, stage] = name.split(".") as [string, Stage];
+      const made = this.plan(service(this.context.cloud.catalogue, of), stage);
       this.unfinished.delete(name);
       return made;
     });
@@ -131,7 +136,7 @@ export class Order {
     const stages = stagesOf(entry);
     const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
     const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
-    if (stage === "configure" && entry.upgrade) here.push("release.configure");
+    if (stage === "configure" && entry.upgrade) here.push(`${this.purposes.environment}.configure`);
     const steps = new Map<string, PlannedStep>();
     const add = (host: Host, others: readonly PlannedStep[]): void => {
       const halt = stage === "start" ? this.moves.halt(entry, host) : [];
@@ -171,29 +176,30 @@ export class Order {
   private started(host: Host): PlannedStep[] {
     return servicesIn(this.context.cloud)
       .filter(({ layer, stages }) => layer !== "operations" && stages.start)
-      .flatMap((entry) => this.here(stepName(entry, "start"), host));
+      .flatMap((entry) => this.here(stepName(entry, "start"), host))
+      .filter(({ bundle }) => bundle !== "site");
   }
 
   /** What has to work before a service starts on a host. */
   private needs(entry: Service, host: Host): Awaited[] {
-    const own = isApi(entry) && entry.name !== "keystone" ? [entry.name as ServiceName] : [];
+    const own = isApi(entry) && entry.name !== this.purposes.identity ? [entry.name] : [];
     const { cloud } = this.context;
-    // A daemon moves to loopback when no HAProxy looks for it at its former address.
+    // A daemon moves to loopback when no proxy looks for it at its former address.
     const proxied =
       offersTls(cloud) && entry.frontends?.some(({ mode }) => mode === "http")
-        ? (["haproxy"] as const)
+        ? [this.purposes.proxy]
         : [];
     // Services use each other's accounts too.
     const accounts =
       cloud.security.rotation && own.length > 0
         ? servicesIn(cloud)
             .filter(isApi)
-            .map(({ name }) => name as ServiceName)
+            .map(({ name }) => name)
         : [];
     return [...(entry.needs ?? []), ...own, ...proxied, ...accounts].flatMap<Awaited>((name) => {
-      const needed = service(name);
+      const needed = service(cloud.catalogue, name);
       if (isApi(entry) && isApi(needed)) return { registered: name };
-      const works: StepName = `${name}.${needed.stages.start ? "start" : "verify"}`;
+      const works = stepName(needed, needed.stages.start ? "start" : stagesOf(needed).at(-1)!);
       return needed.mode === "per host" ? this.here(works, host) : this.onAll(works);
     });
   }
@@ -201,7 +207,7 @@ export class Order {
 
 /**
  * A cloud has few controllers, and may have hundreds of other hosts. What those run for themselves is in two bundles: the steps that need
- * no other host, and the rest (docs/decisions/0057).
+ * no other host, and the rest (docs/decisions/0057). A third has those of the site.
  */
 function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | undefined {
   const stages = stagesOf(entry);
@@ -209,6 +215,7 @@ function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | u
     return undefined;
   // Other hosts wait for the steps of a move, in the middle of this host's own.
   if (!stages.includes(stage)) return undefined;
+  if (entry.layer === "site") return "site";
   const waits = stages
     .slice(1, stages.indexOf(stage) + 1)
     .map((each) => planOf(entry, each))
@@ -217,5 +224,5 @@ function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | u
 }
 
 function stepName({ name }: Service, stage: Stage): StepName {
-  return `${name as ServiceName}.${stage}`;
+  return `${name}.${stage}`;
 }

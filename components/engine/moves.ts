@@ -1,16 +1,16 @@
 import { presentHosts } from "../config";
-import { remember } from "../config/once";
-import type { Context } from "../core/deploy";
+import { type Purposes, service, servicesIn } from "../core/catalogue";
+import type { Context } from "../core/context";
+import { remember } from "../util/once";
 import type { MoveStage, Stage, StepContent } from "../core/document";
 import { jobUnit } from "../core/jobs";
 import { hostsRunning } from "../core/runs-on";
-import type { Order, PlannedStep } from "../core/order";
+import type { Order, PlannedStep } from "./order";
 import type { Service } from "../core/service";
-import type { Host } from "../hosts/host";
-import { service, type ServiceName, servicesIn } from "../services";
-import { ENVIRONMENTS, hasEnvironment, programPath } from "./environment";
-import { type Direction, directionOf, type History } from "./history";
-import { haltsOf, switchOrder } from "./upgrade";
+import type { Host } from "../core/host";
+import { ENVIRONMENTS, hasEnvironment, programPath } from "../release/environment";
+import { type Direction, directionOf, type History } from "../release/history";
+import { haltsOf, switchOrder } from "../release/upgrade";
 
 /**
  * The steps of an upgrade, of its way back and of its end, and the order that they put the usual steps in (docs/decisions/0056).
@@ -56,8 +56,7 @@ export class Moves {
       .findLast((each) => !(halts && haltsOf(each, this.direction)));
     if (!previous) return this.order.flatMap((each) => this.expand(each));
     // A compute host switches all of its services when its batch comes.
-    if (previous.mode === "per host")
-      return this.steps.here(`${previous.name as ServiceName}.start`, host);
+    if (previous.mode === "per host") return this.steps.here(`${previous.name}.start`, host);
     return [...this.usual(previous, "start"), ...this.revert(previous)];
   }
 
@@ -112,26 +111,30 @@ export class Moves {
       commands: migrate,
       obsolete: obsoleteChecks,
     };
-    return this.once(entry, "check", { params }, () => this.usual(service("release"), "configure"));
+    return this.once(entry, "check", { params }, () =>
+      this.usual(this.serving("environment"), "configure"),
+    );
   }
 
   private backup(): readonly PlannedStep[] {
     return remember(this.made, "backup", () => {
       const { cloud } = this.context;
-      const parts = servicesIn(cloud).includes(service("ovn")) ? ["ovn/backup.sh"] : [];
+      const { savedBeforeUpgrade } = cloud.catalogue.purposes;
+      const saved = servicesIn(cloud).filter(({ name }) => savedBeforeUpgrade.includes(name));
+      const parts = saved.flatMap(({ operations }) => operations?.backup?.script ?? []);
       const content = {
         params: { job: cloud.backup ? jobUnit("backup") : "", release: cloud.release },
         script: ["release/once.sh", ...parts, "release/backup.sh"],
       };
       const after = [
         ...this.order.flatMap((each) => this.check(each)),
-        ...this.usual(service("backup"), "start"),
-        ...this.usual(service("ovn"), "start"),
+        ...this.usual(this.serving("backup"), "start"),
+        ...saved.flatMap((each) => this.usual(each, "start")),
       ];
       // The job chooses its controller itself.
       return this.controllers
         .slice(0, cloud.backup ? undefined : 1)
-        .map((host) => this.steps.add(service("release"), "backup", host, content, after));
+        .map((host) => this.steps.add(this.serving("environment"), "backup", host, content, after));
     });
   }
 
@@ -178,12 +181,20 @@ export class Moves {
           script: ["release/once.sh", script, "release/stage.sh"].flat(),
         },
         // Later it may run on a new or reinstalled controller, which has to have the service first.
-        [...after(), ...this.usual(this.history.isMoving ? service("mariadb") : entry, "start")],
+        [
+          ...after(),
+          ...this.usual(this.history.isMoving ? this.serving("database") : entry, "start"),
+        ],
       ),
     ]);
   }
 
+  private serving(purpose: keyof Pick<Purposes, "backup" | "database" | "environment">): Service {
+    const { catalogue } = this.context.cloud;
+    return service(catalogue, catalogue.purposes[purpose]);
+  }
+
   private usual({ name }: Service, stage: Stage): readonly PlannedStep[] {
-    return this.steps.onAll(`${name as ServiceName}.${stage}`);
+    return this.steps.onAll(`${name}.${stage}`);
   }
 }

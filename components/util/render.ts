@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { stringify } from "yaml";
-import type { Cloud } from "../config";
 
 /** Rendering of configuration files: pure, sorted where the format does not care, and so equal for equal input. */
 
@@ -57,7 +56,7 @@ export function dropInPath(unit: string): string {
 export const URGENT = "Nice=-10";
 
 /** For a program that polls or has time limits. On a slow host, polling at the usual pace would take most of the processor. */
-export function slowerPolling({ timeFactor }: Pick<Cloud, "timeFactor">): string[] {
+export function slowerPolling({ timeFactor }: { readonly timeFactor: number }): string[] {
   return timeFactor === 1 ? [] : [`Environment=TIME_FACTOR=${timeFactor}`];
 }
 
@@ -94,7 +93,7 @@ export function digest(text: string): string {
 }
 
 /** A stable UUID for something in this cloud. */
-export function uuidFor(cloud: Pick<Cloud, "stack">, what: string): string {
+export function uuidFor(cloud: { readonly stack: string }, what: string): string {
   const hex = createHash("sha256").update(`openstack-ha/${cloud.stack}/${what}`).digest("hex");
   // Version 8 (RFC 9562): custom.
   return [

@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../config";
-import { type Port, PROXIED, type Service, tcp } from "../core/service";
-import { offersTls, type Secured, usesTls } from "./stages";
+import { type Port, PROXIED, type Service, tcp } from "./service";
+import { offersTls, type Secured, usesTls } from "./tls-stages";
 
 /** Where daemons listen in each step of `security.tls`. */
 
@@ -8,6 +8,11 @@ export const LOOPBACK = "127.0.0.1";
 
 /** Where a host's TLS proxy offers a daemon's port. */
 export const proxyPort = (port: number): number => port + 10_000;
+
+export const MEMCACHED_PORT = 11211;
+
+/** On loopback, where the TLS proxy leads to the cache of the controller with this index. */
+export const tunnelPort = (index: number): number => 11301 + index;
 
 /** For a daemon behind the proxy. */
 export function listenAddress(

@@ -1,6 +1,6 @@
 import type { Cloud } from "../../config";
 import type { Files } from "../../core/document";
-import { lines } from "../../core/render";
+import { lines } from "../../util/render";
 
 /** Where a host's packages come from. */
 

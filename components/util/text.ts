@@ -1,4 +1,4 @@
-import { remember } from "../config/once";
+import { remember } from "./once";
 
 /** Text for a terminal. */
 

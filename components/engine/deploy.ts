@@ -1,9 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Cloud } from "../config";
+import type { HostConfig } from "../config";
 import { EXTERNAL } from "../config/layout";
-import { remember } from "../config/once";
-import type { Batches } from "../guards/batches";
-import type { Host } from "../hosts/host";
+import { hasCompute, type Purposes, service, servicesIn } from "../core/catalogue";
+import type { Context } from "../core/context";
+import { remember } from "../util/once";
+import type { Host } from "../core/host";
 import { Member } from "../hosts/member";
 import {
   installRunner,
@@ -19,28 +20,34 @@ import { ProviderNetworks } from "../openstack/neutron/provider-networks";
 import { Registration } from "../openstack/registration";
 import { copyEnvironment } from "../release/copy";
 import { nextHistory } from "../release/history";
-import type { Secrets } from "../secrets";
 import { claimsOf } from "../secrets/versions";
 import { hostTlsFiles } from "../security/identities";
-import { hasCompute, service, SERVICES, servicesIn } from "../services";
-import { type BundleKind, bundleName, BUNDLES } from "./bundle";
+import { type BundleKind, bundleName, BUNDLES } from "../core/bundle";
+import { ServiceComponent } from "./component";
 import { iniFiles, secretNames, stagesOf } from "./contents";
-import { type Files, secretsIn } from "./document";
-import type { Journal } from "./journal";
-import { refuseUnusedOptions } from "./options";
+import { type Files, secretsIn } from "../core/document";
+import { refuseUnusedOptions } from "../core/options";
+import { refuseBrokenSteps } from "./extension-steps";
 import { type Awaited, Order, type PlannedStep } from "./order";
-import type { Service } from "./service";
-import { Library, type Texts } from "./shared";
+import { componentType, type Service } from "../core/service";
+import { Library, type Texts } from "../core/shared";
 import { bundleWork, Step, stepWork } from "./step";
-import { grouped } from "./text";
+import { grouped } from "../util/text";
 
-export interface Context {
-  readonly cloud: Cloud;
-  readonly secrets: Secrets;
-  readonly hosts: readonly Host[];
-  readonly journal: Journal;
-  /** Options of the components directly below the cloud. */
-  readonly inCloud: pulumi.ComponentResourceOptions;
+/** A bundle, before it is declared. */
+export interface PlannedBundle {
+  readonly kind: BundleKind;
+  readonly host: HostConfig;
+  readonly steps: readonly PlannedStep[];
+  /** Those that this update runs. */
+  readonly due: readonly PlannedStep[];
+  readonly after: readonly pulumi.Resource[];
+  readonly parent: pulumi.Resource;
+}
+
+/** Decides when each bundle may begin. */
+export interface Batching {
+  add(planned: PlannedBundle, declare: (after: pulumi.Input<pulumi.Resource[]>) => Step): Step;
 }
 
 /** What a deployment has declared. */
@@ -48,6 +55,8 @@ export interface Deployed {
   readonly steps: readonly PlannedStep[];
   /** The resources that run them. */
   readonly commands: readonly Step[];
+  /** Of the services that the cloud has, by name. */
+  readonly services: ReadonlyMap<string, ServiceComponent>;
   /** What many hosts have alike. */
   readonly texts: Texts;
   /** Undefined without compute hosts, or with `content.enabled: false`. */
@@ -64,7 +73,9 @@ export class Deployment {
   /** The steps of each command, by its name. */
   private readonly parts: ReadonlyMap<string, readonly PlannedStep[]>;
   private readonly shared: SharedTexts;
-  private readonly components = new Map<string, Component>();
+  private readonly components = new Map<string, ServiceComponent>();
+  private readonly purposes: Purposes;
+  private ofBundles: pulumi.Resource | undefined;
   private readonly commands = new Map<string, Step>();
   private readonly unfinished = new Set<string>();
   private readonly runners = new Map<string, pulumi.Resource>();
@@ -76,17 +87,20 @@ export class Deployment {
   constructor(
     private readonly context: Context,
     releases = nextHistory(context.cloud, undefined),
-    private readonly batches?: Batches,
+    private readonly batches?: Batching,
   ) {
     const { cloud } = context;
+    this.purposes = cloud.catalogue.purposes;
+    refuseBrokenSteps(context);
     if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
     this.order = new Order(context, releases);
+    const inCatalogueOrder = orderOf(cloud.catalogue.services);
     const bundled = this.order.steps.filter(({ bundle }) => bundle).sort(inCatalogueOrder);
     const library = new Library(
       bundled.map(({ document }) => document),
       runnerScript(),
     );
-    this.shared = new SharedTexts(cloud, library, () => this.component(OF_BUNDLES));
+    this.shared = new SharedTexts(cloud, library, () => this.bundlesComponent());
     this.parts = new Map(
       grouped(this.order.steps, commandName).map((steps) => [
         commandName(steps[0]!),
@@ -97,33 +111,32 @@ export class Deployment {
 
   /** All steps of all services, and what the cloud's API makes. */
   all(): Deployed {
-    const { context, order } = this;
+    const { context, order, purposes } = this;
     const { cloud, hosts, inCloud } = context;
     // Also of a service whose steps are all in bundles: Pulumi would report it as deleted.
-    for (const entry of servicesIn(cloud)) this.component(entry);
+    const services = new Map(servicesIn(cloud).map((entry) => [entry.name, this.component(entry)]));
     const commands = this.commandsOf(order.steps);
     const registration = this.registration();
     const whole = hasCompute(cloud);
-    const started = (["glance", "nova", "neutron", "cinder"] as const).flatMap((name) =>
-      order.onAll(`${name}.start`),
-    );
+    const started = purposes.content.flatMap((name) => order.onAll(`${name}.start`));
     const content =
       whole && cloud.content.enabled ? new Content(context, this.commandsOf(started)) : undefined;
     const providers =
       whole && (cloud.providerNetworks.length > 0 || cloud.neutron.ipv6Pool)
-        ? new ProviderNetworks(context, this.commandsOf(order.onAll("neutron.start")))
+        ? new ProviderNetworks(context, this.commandsOf(order.onAll(`${purposes.networks}.start`)))
         : undefined;
     for (const host of hosts) {
-      const drains =
-        host.state === "drained" ? (["nova-compute.start", "ceph.start"] as const) : [];
-      const steps = (["base.configure", ...drains] as const).flatMap((name) =>
-        order.here(name, host),
-      );
+      const drains = host.state === "drained" ? purposes.drains : [];
+      const steps = [
+        ...order.here(`${purposes.host}.configure`, host),
+        ...drains.flatMap((name) => order.here(`${name}.start`, host)),
+      ];
       new Member(cloud, host, host.state === "absent" ? [] : this.before(host, steps), inCloud);
     }
     return {
       steps: order.steps,
       commands,
+      services,
       texts: this.shared.library.texts,
       content,
       networkIds: {
@@ -161,7 +174,7 @@ export class Deployment {
         after.filter((each) => !steps.slice(0, i).includes(each as PlannedStep)),
       );
       const dependsOn = this.before(host, awaited);
-      if (entry.name === "base") dependsOn.push(this.runner(host));
+      if (entry.name === this.purposes.host) dependsOn.push(this.runner(host));
       this.unfinished.delete(name);
       return bundle
         ? this.bundle(bundle, host, steps, dependsOn)
@@ -181,7 +194,7 @@ export class Deployment {
     const { context, shared } = this;
     const name = bundleName(kind, host.name);
     const work = bundleWork(context.journal, shared.library, name, steps);
-    const parent = this.component(OF_BUNDLES);
+    const parent = this.bundlesComponent();
     const after = [...awaited, ...shared.before(work.stdin)];
     const declare = (dependsOn: pulumi.Input<pulumi.Resource[]>): Step =>
       new Step(name, work, { parent, dependsOn, hooks: shared.hooksFor(host, work.stdin) });
@@ -196,38 +209,56 @@ export class Deployment {
       if ("registered" in each) return this.registration().of(each.registered);
       if (!("copied" in each)) return this.command(commandName(each));
       return copyEnvironment(this.context.cloud, each.copied, {
-        parent: this.component(service("release")),
+        parent: this.serving("environment"),
         dependsOn: [this.runner(each.copied)],
       });
     });
     return [...new Set([...host.up, this.store(host), ...resources])];
   }
 
-  /** Accounts and endpoints in Keystone, which needs all controllers' Keystone behind the VIP. */
+  /** Accounts and endpoints, which need the Identity API of all controllers behind the VIP. */
   private registration(): Registration {
     const { context, order } = this;
+    const { identity, proxy } = this.purposes;
     this.registered ??= new Registration(
       context,
-      this.commandsOf([...order.onAll("keystone.start"), ...order.onAll("haproxy.start")]),
-      this.commandsOf(order.onAll("keystone.verify"))[0]!.answers,
+      this.commandsOf([...order.onAll(`${identity}.start`), ...order.onAll(`${proxy}.start`)]),
+      this.commandsOf(order.onAll(`${identity}.verify`))[0]!.answers,
     );
     return this.registered;
   }
 
-  private component({ layer, name }: Pick<Service, "layer" | "name">): Component {
-    const type = `openstack-ha:${layer}:${name.charAt(0).toUpperCase()}${name.slice(1)}`;
-    return remember(this.components, name, () => new Component(type, name, this.context.inCloud));
+  private component(entry: Service): ServiceComponent {
+    const last = (): pulumi.Resource[] => [
+      ...this.commandsOf(this.order.steps.filter((step) => step.entry === entry)),
+      ...this.registration().of(entry.name),
+      // Clients reach it through the VIPs.
+      ...(entry.frontends ? this.commandsOf(this.order.onAll(`${this.purposes.proxy}.start`)) : []),
+    ];
+    return remember(
+      this.components,
+      entry.name,
+      () => new ServiceComponent(this.context, entry, last),
+    );
+  }
+
+  private serving(purpose: "environment" | "host"): ServiceComponent {
+    return this.component(service(this.context.cloud.catalogue, this.purposes[purpose]));
+  }
+
+  private bundlesComponent(): pulumi.Resource {
+    return (this.ofBundles ??= new Bundles(this.context.inCloud));
   }
 
   private store(host: Host): pulumi.Resource {
     return remember(this.stores, host.name, () => {
-      const options = { parent: this.component(service("base")), dependsOn: [this.runner(host)] };
+      const options = { parent: this.serving("host"), dependsOn: [this.runner(host)] };
       return storeSecrets(host, this.context.journal, this.secretsOf(host), options);
     });
   }
 
   private runner(host: Host): pulumi.Resource {
-    const parent = this.component(service("base"));
+    const parent = this.serving("host");
     return remember(this.runners, host.name, () =>
       installRunner(host, this.context.journal, this.shared, parent),
     );
@@ -249,12 +280,10 @@ export class Deployment {
   }
 }
 
-const OF_BUNDLES = { layer: "hosts", name: BUNDLES } as const;
-
-/** What a service's steps are shown under. */
-class Component extends pulumi.ComponentResource {
-  constructor(type: string, name: string, options: pulumi.ComponentResourceOptions) {
-    super(type, name, {}, options);
+/** What the bundles are shown under. */
+class Bundles extends pulumi.ComponentResource {
+  constructor(options: pulumi.ComponentResourceOptions) {
+    super(componentType({ layer: "hosts", name: BUNDLES }), BUNDLES, {}, options);
     this.registerOutputs({});
   }
 }
@@ -264,10 +293,12 @@ function commandName({ bundle, host, name }: PlannedStep): string {
 }
 
 /** Not the order in which they were planned: an upgrade changes that, and the next preview has to be empty. */
-function inCatalogueOrder(a: PlannedStep, b: PlannedStep): number {
-  const stages = stagesOf(a.entry);
-  return (
-    SERVICES.indexOf(a.entry) - SERVICES.indexOf(b.entry) ||
-    stages.indexOf(a.stage) - stages.indexOf(b.stage)
-  );
+function orderOf(services: readonly Service[]): (a: PlannedStep, b: PlannedStep) => number {
+  return (a, b) => {
+    const stages = stagesOf(a.entry);
+    return (
+      services.indexOf(a.entry) - services.indexOf(b.entry) ||
+      stages.indexOf(a.stage) - stages.indexOf(b.stage)
+    );
+  };
 }

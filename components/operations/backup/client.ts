@@ -1,11 +1,11 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import type { Cloud, StackSecrets } from "../config";
-import { collect } from "../core/process";
-import { BACKUP_SECONDS } from "../operations/backup/backup";
-import { RELEASE_TAG, repositoryFiles } from "../operations/backup/repository";
-import { plainSecret } from "../secrets";
+import type { Cloud, StackSecrets } from "../../config";
+import { collect } from "../../util/process";
+import { BACKUP_SECONDS } from "./backup";
+import { RELEASE_TAG, repositoryFiles } from "./repository";
+import { plainSecret } from "../../secrets";
 
 export interface Snapshot {
   readonly id: string;

@@ -2,7 +2,7 @@ import type * as command from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
 import type { Cloud, HostConfig, NetworkName } from "../config";
 import type { Secrets } from "../secrets";
-import type { Fencing } from "./fencing";
+import type { Files } from "./document";
 
 /** What a backend makes its hosts from. */
 export interface BackendArgs {
@@ -10,6 +10,17 @@ export interface BackendArgs {
   readonly secrets: Secrets;
   /** The hosts that the state has. Default none. */
   readonly known?: readonly Pick<HostConfig, "name" | "rebuild">[];
+}
+
+/** How a lost host is made sure to be off: an agent of Pacemaker's, and what it needs on each host that runs it. */
+export interface Fencing {
+  /** Name of the agent, such as `fence_ipmilan`. */
+  readonly agent: string;
+  /** Of the BMC or hypervisor. */
+  readonly address: string;
+  readonly parameters: Readonly<Record<string, string | number>>;
+  /** No secret is among the parameters: they are in files. */
+  readonly files: Files;
 }
 
 /**
@@ -42,4 +53,24 @@ export function asRebuilt({
   rebuild,
 }: Pick<HostConfig, "rebuild">): Pick<pulumi.CustomResourceOptions, "replacementTrigger"> {
   return { replacementTrigger: rebuild };
+}
+
+/** Steps are deleted with their host, and run again when it is recreated or reinstalled. */
+export function withMachine(
+  host: Pick<Host, "machine" | "rebuild">,
+): Pick<pulumi.CustomResourceOptions, "deletedWith" | "replaceWith" | "replacementTrigger"> {
+  const { machine } = host;
+  return {
+    ...asRebuilt(host),
+    ...(machine ? { deletedWith: machine, replaceWith: [machine] } : {}),
+  };
+}
+
+/** Settings of every SSH connection. */
+export function connectionDefaults({ timeFactor }: Pick<Cloud, "timeFactor">): {
+  dialErrorLimit: number;
+  perDialTimeout: number;
+} {
+  // Two dials, each with enough time for a busy host. components/hosts/supervisor.ts decides on more.
+  return { dialErrorLimit: 1, perDialTimeout: 10 * timeFactor };
 }

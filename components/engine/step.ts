@@ -1,13 +1,12 @@
 import * as command from "@pulumi/command";
 import type * as pulumi from "@pulumi/pulumi";
-import { bundleText, only } from "./bundle";
-import { asRoot, RUNNER, sortedJson } from "./document";
-import { asRebuilt, type Host } from "../hosts/host";
+import { bundleText, only } from "../core/bundle";
+import { type Answers, asRoot, RUNNER, sortedJson } from "../core/document";
+import { type Host, withMachine } from "../core/host";
 import { supervised } from "../hosts/supervisor";
-import type { Journal } from "./journal";
+import type { Journal } from "../core/journal";
 import type { PlannedStep } from "./order";
-import type { Library } from "./shared";
-import type { Cloud } from "../config";
+import type { Library } from "../core/shared";
 
 /** What one run of the runner is sent. */
 interface Work {
@@ -18,8 +17,6 @@ interface Work {
   /** Seconds that the host gives it. */
   readonly timeout: number;
 }
-
-export type Answers = Readonly<Record<string, string>>;
 
 /** Seconds for dialling and for what a run does around its script. */
 const TIMEOUT_MARGIN = 240;
@@ -93,24 +90,4 @@ export class Step extends command.remote.Command {
           ),
     );
   }
-}
-
-/** Steps are deleted with their host, and run again when it is recreated or reinstalled. */
-export function withMachine(
-  host: Pick<Host, "machine" | "rebuild">,
-): Pick<pulumi.CustomResourceOptions, "deletedWith" | "replaceWith" | "replacementTrigger"> {
-  const { machine } = host;
-  return {
-    ...asRebuilt(host),
-    ...(machine ? { deletedWith: machine, replaceWith: [machine] } : {}),
-  };
-}
-
-/** Settings of every SSH connection. */
-export function connectionDefaults({ timeFactor }: Pick<Cloud, "timeFactor">): {
-  dialErrorLimit: number;
-  perDialTimeout: number;
-} {
-  // Two dials, each with enough time for a busy host. components/hosts/supervisor.ts decides on more.
-  return { dialErrorLimit: 1, perDialTimeout: 10 * timeFactor };
 }

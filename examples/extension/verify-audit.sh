@@ -1,0 +1,14 @@
+# shellcheck shell=bash
+# The daemon runs, and the kernel has the site's rules.
+
+verify() {
+  local wanted loaded
+  units_active auditd.service || return
+  wanted=$(param rules)
+  ((wanted > 0)) || return 0
+  loaded=$(auditctl -l -k site | grep -c site) || true
+  ((loaded == wanted)) || {
+    echo "expected $wanted audit rules, got $loaded"
+    return 1
+  }
+}

@@ -1,0 +1,87 @@
+import * as fs from "node:fs";
+import test from "ava";
+import { eventually } from "../../components/access/openstack";
+import { keystoneUrl } from "../../components/openstack/oslo";
+import { printed } from "../support/lab";
+import { Member } from "../support/member";
+import { onControllers, site } from "./support/lab";
+
+// The examples of docs/extend.md are added, used, changed, repaired and deleted.
+
+const UNITS = "systemctl is-active auditd mistral-api mistral-engine | xargs";
+
+const WORKFLOW = `version: "2.0"
+greet:
+  output: {said: <% task(hello).result %>}
+  tasks:
+    hello: {action: std.echo output="Hello"}
+`;
+
+/** The stock client on a controller, as the administrator. */
+function openstack(command: string): Promise<string> {
+  const { adminPassword } = site.lab.outputs;
+  return site.on(
+    "ctl1",
+    `OS_PASSWORD=$(cat) OS_AUTH_URL=${keystoneUrl(site.lab.cloud, "internal")} OS_INTERFACE=internal OS_CACERT=/etc/ssl/certs/ca-certificates.crt \\
+      OS_USERNAME=admin OS_PROJECT_NAME=admin OS_USER_DOMAIN_NAME=Default OS_PROJECT_DOMAIN_NAME=Default openstack ${command}`,
+    adminPassword,
+  );
+}
+
+/** The status of a member's request. */
+async function asMember(path: string, method = "GET"): Promise<number> {
+  const { api } = await Member.create(site);
+  const url = new URL(path, api.endpoint("workflowv2"));
+  return (await fetch(url, { headers: { "x-auth-token": api.header }, method })).status;
+}
+
+test.serial("a step and a service deploy, and status checks them", async (t) => {
+  fs.cpSync("node_modules/openstack-ha/examples/extension", "site", { recursive: true });
+  await printed("config set extensions site/audit.ts,site/mistral.ts");
+  t.is(await site.up(), 0);
+  t.deepEqual(new Set(await onControllers(UNITS)), new Set(["active active active"]));
+  t.regex(await printed("status"), /audit[^]*mistral/);
+});
+
+test.serial("the stock client runs a workflow, and a member may not", async (t) => {
+  await site.on(
+    "ctl1",
+    "cat >/tmp/greet.yaml; apt-get -qq install python3-mistralclient python3-openstackclient >/dev/null",
+    WORKFLOW,
+  );
+  await openstack("workflow create /tmp/greet.yaml");
+  const id = await openstack("workflow execution create greet -f value -c ID");
+  const output = await eventually("the workflow's output", 60, async () => {
+    const text = await openstack(`workflow execution output show ${id}`);
+    return text.includes("said") ? text : undefined;
+  });
+  t.deepEqual(JSON.parse(output), { said: "Hello" });
+  await openstack("workflow delete greet");
+  t.is(await asMember("/v2/workflows"), 403);
+});
+
+test.serial("a changed option names its restarts, and takes effect", async (t) => {
+  await printed("config set site.mistral.role member");
+  await printed("config set site.audit.logMiB 16M");
+  const report = await printed("preview --report");
+  t.regex(report, /auditd\.service.* restarts/);
+  t.regex(report, /Mistral's engine.* restarts/);
+  t.is(await site.up(), 0);
+  t.is(await site.on("ctl2", "grep '^max_log_file ' /etc/audit/auditd.conf"), "max_log_file = 16");
+  t.is(await asMember("/v2/workflows"), 200);
+  t.is(await asMember("/maintenance"), 403);
+});
+
+test.serial("drift finds a stopped unit of the site's", async (t) => {
+  await site.on("ctl3", "systemctl stop auditd");
+  t.is(await site.cloud("drift"), 1);
+  t.regex(site.console, /started auditd\.service/);
+  await site.on("ctl3", "systemctl start auditd");
+});
+
+test.serial("the deleted modules' daemons stop", async (t) => {
+  fs.rmSync("site", { recursive: true });
+  t.is(await site.up({ extensions: undefined, site: undefined }), 0);
+  t.deepEqual(new Set(await onControllers(UNITS)), new Set(["inactive inactive inactive"]));
+  t.is((await site.pulumi("preview", "--expect-no-changes")).status, 0);
+});
