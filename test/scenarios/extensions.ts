@@ -1,7 +1,5 @@
 import * as fs from "node:fs";
 import test from "ava";
-import { eventually } from "../../components/access/openstack";
-import { keystoneUrl } from "../../components/openstack/oslo";
 import { printed } from "../support/lab";
 import { Member } from "../support/member";
 import { onControllers, site } from "./support/lab";
@@ -17,17 +15,6 @@ greet:
     hello: {action: std.echo output="Hello"}
 `;
 
-/** The stock client on a controller, as the administrator. */
-function openstack(command: string): Promise<string> {
-  const { adminPassword } = site.lab.outputs;
-  return site.on(
-    "ctl1",
-    `OS_PASSWORD=$(cat) OS_AUTH_URL=${keystoneUrl(site.lab.cloud, "internal")} OS_INTERFACE=internal OS_CACERT=/etc/ssl/certs/ca-certificates.crt \\
-      OS_USERNAME=admin OS_PROJECT_NAME=admin OS_USER_DOMAIN_NAME=Default OS_PROJECT_DOMAIN_NAME=Default openstack ${command}`,
-    adminPassword,
-  );
-}
-
 /** The status of a member's request. */
 async function asMember(path: string, method = "GET"): Promise<number> {
   const { api } = await Member.create(site);
@@ -41,22 +28,6 @@ test.serial("a step and a service deploy, and status checks them", async (t) => 
   t.is(await site.up(), 0);
   t.deepEqual(new Set(await onControllers(UNITS)), new Set(["active active active"]));
   t.regex(await printed("status"), /audit[^]*mistral/);
-});
-
-test.serial("the stock client runs a workflow, and a member may not", async (t) => {
-  await site.on(
-    "ctl1",
-    "cat >/tmp/greet.yaml; apt-get -qq install python3-mistralclient python3-openstackclient >/dev/null",
-    WORKFLOW,
-  );
-  await openstack("workflow create /tmp/greet.yaml");
-  const id = await openstack("workflow execution create greet -f value -c ID");
-  const output = await eventually("the workflow's output", 60, async () => {
-    const text = await openstack(`workflow execution output show ${id}`);
-    return text.includes("said") ? text : undefined;
-  });
-  t.deepEqual(JSON.parse(output), { said: "Hello" });
-  await openstack("workflow delete greet");
   t.is(await asMember("/v2/workflows"), 403);
 });
 
@@ -70,6 +41,16 @@ test.serial("a changed option names its restarts, and takes effect", async (t) =
   t.is(await site.on("ctl2", "grep '^max_log_file ' /etc/audit/auditd.conf"), "max_log_file = 16");
   t.is(await asMember("/v2/workflows"), 200);
   t.is(await asMember("/maintenance"), 403);
+});
+
+test.serial("a member runs a workflow with the stock client", async (t) => {
+  await site.on("ctl1", "apt-get -qq install python3-mistralclient");
+  const member = await Member.create(site);
+  await member.shell(`echo '${WORKFLOW}' >greet.yaml; openstack workflow create greet.yaml`);
+  const { ID: id } = await member.openstack("workflow execution create greet");
+  await member.when("workflowv2", `/executions/${String(id)}`, "SUCCESS", "state");
+  const output = await member.shell(`openstack workflow execution output show ${String(id)}`);
+  t.deepEqual(JSON.parse(output), { said: "Hello" });
 });
 
 test.serial("drift finds a stopped unit of the site's", async (t) => {

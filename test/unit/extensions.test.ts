@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import * as command from "@pulumi/command";
 import test from "ava";
@@ -85,7 +86,7 @@ function between(before: Planned, after: Planned) {
   );
   const steps = [...new Set([...old!.keys(), ...now!.keys()])].map((urn) => {
     const [oldState, newState] = [old!.get(urn), now!.get(urn)];
-    const isSame = oldState?.inputs?.stdin === newState?.inputs?.stdin;
+    const isSame = isDeepStrictEqual(oldState?.inputs, newState?.inputs);
     const op = !oldState ? "create" : !newState ? "delete" : isSame ? "same" : "update";
     return { op, urn, ...(oldState && { oldState }), ...(newState && { newState }) };
   });
