@@ -5,6 +5,9 @@ import * as net from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { readScript } from "../../components/core/document";
+import { development } from "./support/clouds";
+import { planOf } from "./support/plan";
+import { filesOn } from "./support/rendered";
 import { room as emptyRoom, type Room, step } from "./support/runner";
 
 // The scripts that make others forget a host, and that drain one, through the runner. RabbitMQ, OVN, Nova and systemd are doubles:
@@ -923,13 +926,14 @@ test("libvirt-guests is started and never restarted: its stop shuts down the ser
   );
 });
 
-test("a server that starts has its ports opened again on the switch in userspace, and no other event does that", (t) => {
+test("a server that starts has its ports opened again on the switch in userspace, and no other event does that", async (t) => {
   const r = room(t);
   for (const program of ["ovs-appctl", "ip"]) r.program(program, 'echo "$@"');
-  const hook = "snapshots/development/hosts-alike/etc/libvirt/hooks/qemu.txt";
+  const files = filesOn(await planOf(development.options), "cmp1");
+  r.write("hook", files.get("/etc/libvirt/hooks/qemu")!.content);
   const input = "<target dev='vda' bus='virtio'/>\n<target dev='tap1'/>\n<target dev='tap2'/>\n";
   const opened = (event: string, input: string): string =>
-    execFileSync("sh", [path.join(__dirname, hook), "instance-1", event, "end", "-"], {
+    execFileSync("sh", [r.at("hook"), "instance-1", event, "end", "-"], {
       encoding: "utf8",
       env: { ...process.env, PATH: `${r.at("bin")}:${process.env.PATH}` },
       input,

@@ -559,19 +559,6 @@ serial(
   },
 );
 
-test("uWSGI's file has the name of its unit, by which a restart finds it", (t) => {
-  const root = path.join(__dirname, "snapshots/development");
-  const commands = (fs.readdirSync(root, { recursive: true }) as string[])
-    .filter((file) => file.endsWith(".service.d/openstack-ha.conf"))
-    .map((file) => [file, /--ini (\S+)/.exec(fs.readFileSync(path.join(root, file), "utf8"))?.[1]])
-    .filter(([, ini]) => ini !== undefined);
-  t.true(commands.length > 0);
-  for (const [file, ini] of commands) {
-    const unit = path.basename(path.dirname(file!), ".service.d");
-    t.true(ini!.endsWith(`/${unit}-uwsgi.ini`), file);
-  }
-});
-
 /** Three units that read the same files. */
 const UNITS = (r: Room, more = "", second = "more.conf"): StepDocument =>
   units(

@@ -1,4 +1,3 @@
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import test from "ava";
@@ -12,11 +11,12 @@ import { sortedJson } from "../../components/core/document";
 import { type Options } from "../fixtures/config/fixtures";
 import { clouds, development, five } from "./support/clouds";
 import { cloudOf, planExamples, plans, sectionsOf, texts } from "./support/examples";
-import { stepsOf, type Document, type Planned } from "./support/plan";
-import { filesOf, filesOn, hostsOf, labSpecs, type RenderedFile } from "./support/rendered";
+import { stepsOf } from "./support/plan";
+import { filesOf, filesOn, hostsOf } from "./support/rendered";
+import { snapshotsOf } from "./support/snapshot-texts";
 import { matchFolder } from "./support/snapshots";
 
-// Every text that the program writes for a host, as plain files under snapshots/, for three clouds. The daemons' own
+// Every text that the program writes for a host, in one file for each service and cloud under snapshots/. The daemons' own
 // checkers are asked about the same texts in checkers.test.ts.
 
 test.before(planExamples);
@@ -24,17 +24,7 @@ test.before(planExamples);
 for (const { name } of clouds) {
   test(`${name}: every rendered text is as reviewed`, (t) => {
     const plan = plans.get(name)!;
-    matchFolder(
-      t,
-      name,
-      new Map([
-        ["FILES.txt", fileTable(plan)],
-        ["STEPS.txt", stepTable(plan)],
-        ...fileTexts(plan),
-        ...clusterTexts(plan),
-        ...labTexts(plan),
-      ]),
-    );
+    matchFolder(t, name, snapshotsOf(plan));
   });
 
   test(`${name}: files end with a newline, and have no trailing space and no undefined value`, (t) => {
@@ -275,132 +265,6 @@ test("a daemon that ends because something it needs is not there is tried again 
   }
 });
 
-// ---- Texts of the snapshots -------------------------------------------------------------------------------------
-
-/** A script for a host is not written twice into the repository. */
-const sources = new Map(
-  ["scripts", "components"]
-    .flatMap((folder) =>
-      fs.readdirSync(path.join(__dirname, "../..", folder), {
-        recursive: true,
-        withFileTypes: true,
-      }),
-    )
-    .filter((entry) => entry.isFile())
-    .map((entry) => path.join(entry.parentPath, entry.name))
-    .map((file) => [
-      fs.readFileSync(file, "utf8"),
-      path.relative(path.join(__dirname, "../.."), file),
-    ]),
-);
-
-/** One line a file: who has it, mode, owner, which step writes it, who checks it. */
-function fileTable(plan: Planned): string {
-  const rows = new Map<string, string[]>();
-  for (const file of filesOf(plan)) {
-    const source = sources.get(file.content);
-    const row = [
-      file.mode ?? "0644",
-      `${file.owner ?? "root"}:${file.group ?? "root"}`.padEnd(19),
-      file.path,
-      `by ${file.step}`,
-      ...(file.validate ? [`checked by: ${file.validate.join(" ")}`] : []),
-      ...(source === undefined ? [] : [`is ${source}`]),
-    ].join("  ");
-    rows.set(row, [...(rows.get(row) ?? []), file.host]);
-  }
-  const all = hostsOf(plan).length;
-  return `${[...rows]
-    .map(([row, hosts]) => `${row}  on ${hosts.length === all ? "every host" : hosts.join(" ")}`)
-    .sort((a, b) => (pathIn(a) < pathIn(b) ? -1 : 1))
-    .join("\n")}\n`;
-}
-
-function pathIn(row: string): string {
-  return /\/\S+/.exec(row)![0];
-}
-
-/** The texts: once where all hosts that have the file have the same. */
-function fileTexts(plan: Planned): [string, string][] {
-  const byPath = new Map<string, RenderedFile[]>();
-  for (const file of filesOf(plan)) {
-    byPath.set(file.path, [...(byPath.get(file.path) ?? []), file]);
-  }
-  return [...byPath.values()].flatMap((files): [string, string][] => {
-    const kept = files.filter((file) => !sources.has(file.content));
-    const alike = new Set(files.map((file) => file.content)).size === 1;
-    return (alike ? kept.slice(0, 1) : kept).map((file) => [
-      `${alike ? "hosts-alike" : file.host}${asText(file.path)}`,
-      file.content,
-    ]);
-  });
-}
-
-/** No tool shall take a snapshot for a program. */
-function asText(file: string): string {
-  return path.extname(file) === "" ? `${file}.txt` : file;
-}
-
-/** What the cluster is told, which is a parameter and not a file. */
-function clusterTexts(plan: Planned): [string, string][] {
-  const { params } = stepsOf(plan).find(
-    ({ document: { step } }) => step.service === "pacemaker" && step.stage === "bootstrap",
-  )!.document;
-  return Object.entries(params as Record<string, string | string[]>).map(([name, value]) =>
-    typeof value === "string"
-      ? [`cluster/${name}.xml`, value]
-      : [`cluster/${name}.txt`, `${value.join("\n")}\n`],
-  );
-}
-
-/** All of a step but files and script, which are elsewhere; those of a host like those of the first are left out. */
-function stepTable(plan: Planned): string {
-  const [first, ...others] = hostsOf(plan);
-  const summary = ({ step, params = {}, directories, absent, secrets, files }: Document): string =>
-    [
-      `${step.service}-${step.stage}  timeout ${step.timeout} s`,
-      ...(files ? [`  files: ${Object.keys(files).join(" ")}`] : []),
-      ...Object.entries(directories ?? {}).map(
-        ([name, spec]) => `  directory ${name} ${JSON.stringify(spec)}`,
-      ),
-      ...(absent ? [`  absent: ${absent.join(" ")}`] : []),
-      ...(secrets ? [`  secrets: ${JSON.stringify(secrets)}`] : []),
-      ...Object.entries(params)
-        .filter(([, value]) => !String(value).includes("\n"))
-        .map(([name, value]) => `  ${name}: ${JSON.stringify(value)}`),
-    ].join("\n");
-  const on = (host: string): string[] =>
-    stepsOf(plan)
-      .filter(({ document }) => document.step.host === host)
-      .map(({ document }) => summary(document))
-      .sort();
-  const known = new Set(on(first!));
-  return [
-    `# on ${first!}`,
-    ...known,
-    ...others.flatMap((host) => [
-      `# on ${host}, where it is not the same`,
-      ...on(host).filter((text) => !known.has(text)),
-    ]),
-    "",
-  ].join("\n\n");
-}
-
-/** What the lab is told. Of images, the list of steps: their content is in STEPS.txt. */
-function labTexts(plan: Planned): [string, string][] {
-  return [...labSpecs(plan)].map(([name, spec]) => {
-    const shown =
-      "steps" in spec
-        ? {
-            ...spec,
-            runner: { path: (spec.runner as { path: string }).path },
-            steps: (spec.steps as { name: string }[]).map(({ name }) => name),
-          }
-        : spec;
-    return [`lab/${name}.json`, `${JSON.stringify(shown, null, 2)}\n`];
-  });
-}
-
 for (const { name } of clouds) {
   test(`${name}: each file is written by one step a host`, (t) => {
     for (const host of hostsOf(plans.get(name)!)) {
@@ -463,5 +327,16 @@ test("a section of a unit has only what systemd reads there", (t) => {
       t.is(starts.length, 2, `${host}:${file}`);
       t.is(starts[0], "", `${host}:${file}`);
     }
+  }
+});
+
+test("uWSGI's file has the name of its unit, by which a restart finds it", (t) => {
+  const commands = texts(/\.service\.d\/openstack-ha\.conf$/)
+    .map(({ content, path: file }) => [file, /--ini (\S+)/.exec(content)?.[1]])
+    .filter(([, ini]) => ini !== undefined);
+  t.true(commands.length > 0);
+  for (const [file, ini] of commands) {
+    const unit = path.basename(path.dirname(file!), ".service.d");
+    t.true(ini!.endsWith(`/${unit}-uwsgi.ini`), file);
   }
 });
