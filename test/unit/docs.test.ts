@@ -70,13 +70,6 @@ test("SECURITY.md lists the ports with their protection", (t) => {
   isCurrent(t, "SECURITY.md", withSections(read("SECURITY.md"), protectionTables(SERVICES)));
 });
 
-test("the index of decisions lists them all", (t) => {
-  const lines = decisions.map(
-    (file) => `- [${/^# (.*)/.exec(read(file))![1]!}](${path.basename(file)})`,
-  );
-  isCurrent(t, INDEX, withSections(read(INDEX), { decisions: lines.join("\n") }));
-});
-
 test("the table of docs/policies.md is that of the policy pack", (t) => {
   const file = "docs/policies.md";
   isCurrent(t, file, withSections(read(file), { policies: policiesTable(RULES) }));
@@ -203,9 +196,22 @@ test("npm scripts that are named are there", (t) => {
   }
 });
 
+test("the index of decisions lists each once, with its title", (t) => {
+  const lines = decisions.map(
+    (file) => `- [${/^# (.*)/.exec(read(file))![1]!}](${path.basename(file)})`,
+  );
+  t.deepEqual(read(INDEX).match(/^- .*/gm)?.sort(), lines);
+});
+
 test("decisions are numbered without a gap and have their three parts", (t) => {
-  decisions.forEach((file, i) => {
-    const number = String(i + 1).padStart(4, "0");
+  const merged = [...read(INDEX).matchAll(/^\| (\d{4}) \|/gm)].map((match) => match[1]!);
+  const numbers = [...decisions.map((file) => path.basename(file).slice(0, 4)), ...merged].sort();
+  t.deepEqual(
+    numbers,
+    numbers.map((_, i) => String(i + 1).padStart(4, "0")),
+  );
+  decisions.forEach((file) => {
+    const number = path.basename(file).slice(0, 4);
     t.true(path.basename(file).startsWith(`${number}-`), file);
     const text = read(file);
     t.true(text.startsWith(`# ${number} `), `${file}: its title`);
