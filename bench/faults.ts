@@ -706,13 +706,14 @@ function write(row: readonly string[]): void {
     cwd: PACKAGE,
     encoding: "utf8",
   }).trim();
+  console.log(`measured at ${commit}: note that in bench/README.md`);
   const machine = `${os.availableParallelism()} × ${os.cpus()[0]?.model ?? "?"}`;
   const rows = new Map(
-    [...former.slice(2), [...row, commit, machine]].map((cells) => [cells[0], cells]),
+    [...former.slice(2), [...row, "next", machine]].map((cells) => [cells[0], cells]),
   );
   const outage = (cells: readonly string[]): number => parseFloat(cells[1]!);
   const faults = markdownTable(
-    [...HEADS, "commit", "machine"],
+    [...HEADS, "version", "machine"],
     [...rows.values()].sort((a, b) => outage(b) - outage(a)),
   );
   fs.writeFileSync(file, withSections(document, { faults }));
