@@ -46,7 +46,10 @@ test("a clone's stack file gives the cloud that init writes", (t) => {
 });
 
 test("every example gives a new cloud the newest release and TLS", (t) => {
-  const examples = fs.readdirSync(path.join(PACKAGE, "examples")).map((name) => `examples/${name}`);
+  const examples = fs
+    .readdirSync(path.join(PACKAGE, "examples"))
+    .filter((name) => name !== "extension")
+    .map((name) => `examples/${name}`);
   for (const file of [...examples, "Pulumi.production.example.yaml", "Pulumi.libvirt.yaml"])
     if (file.endsWith(".yaml"))
       t.like(

@@ -59,7 +59,7 @@ test.before(async () => {
   withArray = documentsOn(await planOf(optionsWith(ARRAY)), "one");
   image = await hostImage(plan, "one");
   const { packages } = stepOf(withArray, "cinder-backends.install").params!;
-  installWithKernel(image, ["nfs-kernel-server", ...(packages as string[])]);
+  installWithKernel(image, ["auditd", "nfs-kernel-server", ...(packages as string[])]);
   image.must(RUNNER, JSON.stringify(stepOf(examples, "release.configure")));
   for (const service of ["base", "cinder", "nova-compute"])
     image.must(RUNNER, filesOf(examples, service));
@@ -148,4 +148,17 @@ test.serial("with multipath, a server writes after one path is lost", async (t) 
   await run(`echo offline >/sys/block/${paths[0]!}/device/state`);
   await write("array");
   t.is(await read("array", "/dev/cinder-volumes"), BLOCK);
+});
+
+// A lab's containers can't: the kernel has one audit daemon.
+test.serial("the example of docs/extend.md records a change of the accounts", async (t) => {
+  const options = {
+    ...readStackFile("Pulumi.libvirt.yaml"),
+    extensions: ["examples/extension/audit.ts"],
+    timeFactor: 10,
+  };
+  const plan = await planOf(options);
+  await run(RUNNER, JSON.stringify(stepOf(documentsOn(plan, "ctl1"), "audit.start")));
+  await run("useradd intruder");
+  t.regex(await run("sleep 5; ausearch --input-logs --key site"), /comm="useradd"/);
 });

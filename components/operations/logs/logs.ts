@@ -1,4 +1,4 @@
-import { type Check, withParams } from "../../core/document";
+import { restartedAtOnce } from "../at-once";
 import { lines, programUnit, unitPath } from "../../util/render";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { operations } from "./operations";
@@ -10,11 +10,6 @@ const FILES = [AUTHORITY, CONF, unitPath(NAME)];
 
 /** What the services write besides the journal. */
 export const LOG_FILES = "/var/log/*/*.log";
-
-const check: Check = () => ({
-  params: { units: [`${NAME}.service`], urls: [] },
-  verify: "lib/verify-api.sh",
-});
 
 /** An rsyslog of its own, so that the operator's keeps its configuration. */
 export const logs: Service = {
@@ -33,26 +28,7 @@ export const logs: Service = {
   packages: ["rsyslog", "rsyslog-gnutls"],
   ownUnits: [`${NAME}.service`],
   ports: [],
-  impacts: [
-    {
-      files: FILES,
-      how: "restarts",
-      what: "the shipping of logs",
-      turns: false,
-      notice: "nobody",
-      apiCallsMayFail: false,
-    },
-  ],
-  check,
-  stages: {
-    start: {
-      content: (target) => ({
-        ...withParams(check(target.cloud, target.host), { files: FILES }),
-        files: files(target),
-        script: ["lib/restart-at-once.sh", "lib/start-units.sh"],
-      }),
-    },
-  },
+  ...restartedAtOnce("the shipping of logs", `${NAME}.service`, FILES, files),
 };
 
 function files({ cloud, host }: Target): ServiceFiles {

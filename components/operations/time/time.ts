@@ -1,14 +1,11 @@
 import { otherControllers } from "../../config";
-import { type Check, withParams } from "../../core/document";
+import { restartedAtOnce } from "../at-once";
 import { dropInPath, lines } from "../../util/render";
 import { inClear, type Service, type ServiceFiles, type Target, udp } from "../../core/service";
 import { operations } from "./operations";
 
 const CONF = "/etc/chrony/chrony.conf";
 const FILES = [CONF, dropInPath("chrony")];
-const UNITS = ["chrony.service"];
-
-const check: Check = () => ({ params: { units: UNITS, urls: [] }, verify: "lib/verify-api.sh" });
 
 /** chrony. It has no `units`: it sleeps too long for the watchdog, and has to run on when the option is removed. */
 export const time: Service = {
@@ -31,26 +28,7 @@ export const time: Service = {
       from: "all",
     },
   ],
-  impacts: [
-    {
-      files: FILES,
-      how: "restarts",
-      what: "chrony",
-      turns: false,
-      notice: "nobody",
-      apiCallsMayFail: false,
-    },
-  ],
-  check,
-  stages: {
-    start: {
-      content: (target) => ({
-        ...withParams(check(target.cloud, target.host), { files: FILES }),
-        files: files(target),
-        script: ["lib/restart-at-once.sh", "lib/start-units.sh"],
-      }),
-    },
-  },
+  ...restartedAtOnce("chrony", "chrony.service", FILES, files),
 };
 
 function files({ cloud, host }: Target): ServiceFiles {
