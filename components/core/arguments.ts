@@ -14,9 +14,17 @@ export function checkArguments(builder: string, schema: z.ZodObject, given: unkn
     const fix = chooseAmong(key, Object.keys(schema.shape));
     throw new Error(`${where}: there is no argument ${key}. Fix: ${fix}`);
   }
-  const [what = "", fix = "see docs/extend.md"] =
-    issue.input === undefined ? ["is missing", "add it"] : issue.message.split("; ");
+  const [what, fix] = explained(issue);
   throw new Error(
     `${[where, formatPath(issue.path)].filter(Boolean).join(": ")}: ${what}. Fix: ${fix}`,
   );
+}
+
+function explained(issue: z.core.$ZodIssue): [what: string, fix: string] {
+  const [what = "", fix] = issue.message.split("; ");
+  if (fix !== undefined) return [what, fix];
+  if (issue.input === undefined) return ["is missing", "add it"];
+  if (issue.code === "invalid_value" && typeof issue.input === "string")
+    return [`there is no "${issue.input}"`, chooseAmong(issue.input, issue.values.map(String))];
+  return [what.replace("Invalid input: ", ""), "see extend.md in the manual"];
 }

@@ -231,7 +231,8 @@ export function scriptFile(name: string): string {
       fs.existsSync(each),
     );
     if (file === undefined) throw new Error(`there is no script ${name}`);
-    return fs.readFileSync(file, "utf8");
+    // A site may have saved its own on Windows.
+    return fs.readFileSync(file, "utf8").replace(/^\uFEFF|\r(?=\n)/g, "");
   });
 }
 

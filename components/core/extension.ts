@@ -1,9 +1,11 @@
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { z } from "zod";
 import type { Cloud } from "../config";
 import { text } from "../config/primitives";
 import { checkArguments } from "./arguments";
+import { scriptFile } from "./document";
 import type { SiteRule } from "./rule";
 import type { Service } from "./service";
 
@@ -54,7 +56,7 @@ const sentence = z.string().min(1);
 const extension = z.strictObject({
   interfaceVersion: z.literal(INTERFACE_VERSION, {
     error: ({ input }) =>
-      `expected ${INTERFACE_VERSION}, got ${JSON.stringify(input)}; use the version of openstack-ha that it was written for, or see docs/extend.md`,
+      `expected ${INTERFACE_VERSION}, got ${JSON.stringify(input)}; use the version of openstack-ha that it was written for`,
   }),
   options: z
     .custom((value) => typeof value === "function" && "schema" in value, {
@@ -98,17 +100,38 @@ export function defineOptions<Shape extends z.ZodRawShape>(
     }),
     { name: block, shape },
   );
+  const schema = z.strictObject(shape);
+  // Zod doesn't check a default.
+  const defaults = schema.partial().safeParse({}).data;
+  const [wrong] = schema.partial().safeParse(defaults).error?.issues ?? [];
+  if (wrong)
+    throw new Error(
+      `defineOptions ${block}: ${String(wrong.path[0])}: its type refuses its default. Fix: change one of them`,
+    );
   const read = ({ site }: Pick<Cloud, "site">): z.output<z.ZodObject<Shape>> => {
     const values = site?.[block];
     if (values) return values as z.output<z.ZodObject<Shape>>;
     throw new Error(`the stack has no options site.${block}. Fix: pass them to defineExtension`);
   };
-  return Object.assign(read, { block, schema: z.strictObject(shape).prefault({} as never) });
+  return Object.assign(read, { block, schema: schema.prefault({} as never) });
 }
 
 /** A Bash script beside the module: `script(__dirname, "audit.sh")`. */
 export function script(folder: string, name: string): string {
+  if (typeof name !== "string")
+    throw new Error(
+      'script: expected a folder and a name. Fix: write script(__dirname, "NAME.sh")',
+    );
   const file = path.resolve(folder, name);
-  if (fs.existsSync(file)) return file;
-  throw new Error(`there is no script ${name}. Fix: put it beside the module`);
+  if (!fs.existsSync(file))
+    throw new Error(`there is no script ${name}. Fix: put it beside the module`);
+  const { error, status, stderr } = spawnSync("bash", ["-O", "extglob", "-n"], {
+    encoding: "utf8",
+    input: scriptFile(file),
+  });
+  if (error) throw error;
+  if (status === 0) return file;
+  throw new Error(
+    `${name}: ${stderr.split("\n")[0]!.replace(/^bash: /, "")}. Fix: correct the script`,
+  );
 }

@@ -4,7 +4,7 @@ import type { Cloud, HostConfig, Role } from "../config";
 import { text } from "../config/primitives";
 import { roles } from "../config/schema";
 import { checkArguments } from "./arguments";
-import { type Check, type FileSpec, type StepContent, withParams } from "./document";
+import { type Check, type FileSpec, scriptFile, type StepContent, withParams } from "./document";
 import { callback, siteName } from "./extension";
 import type { Alert } from "./operations";
 import type { Port, Service } from "./service";
@@ -48,6 +48,7 @@ export interface HostStepArgs {
 
 const fromScript = z.string().refine((file) => path.isAbsolute(file), {
   error: 'expected what script() returns; write script(__dirname, "NAME.sh")',
+  abort: true,
 });
 
 const schema = z.strictObject({
@@ -70,12 +71,33 @@ const schema = z.strictObject({
     .optional(),
   notice: z.string().optional(),
   script: fromScript.optional(),
-  check: fromScript.optional(),
+  check: fromScript
+    .refine((file) => /^\s*(?:function\s+verify\b|verify\s*\(\))/m.test(scriptFile(file)), {
+      error: "the script has no function verify; define verify() { … } in it",
+    })
+    .optional(),
   params: callback.optional(),
   secrets: z.array(z.string()).optional(),
-  ports: z.array(z.looseObject({ port: z.int(), protection: z.looseObject({}) })).optional(),
+  ports: z
+    .array(
+      z.custom((port) => (port as Partial<Port> | null)?.protection !== undefined, {
+        error: 'expected what tcp() or udp() returns; write tcp(9999, "purpose", inClear("why"))',
+      }),
+    )
+    .optional(),
   memoryMiB: z.int().min(0).optional(),
-  alerts: z.array(z.looseObject({ name: z.string(), query: z.string() })).optional(),
+  alerts: z
+    .array(
+      z.strictObject({
+        ...{
+          name: text(/^[A-Za-z]\w*$/, "is not an alert's name", "write one such as AgentIsLate"),
+          query: z.string(),
+        },
+        ...{ minutes: z.int().min(0), severity: z.enum(["critical", "warning", "none"]) },
+        ...{ summary: z.string(), cause: z.string(), remedy: z.string() },
+      }),
+    )
+    .optional(),
 });
 
 /** The parameters that the shared scripts read. */

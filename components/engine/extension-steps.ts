@@ -1,4 +1,3 @@
-import { ConfigError } from "../config";
 import { didYouMean } from "../config/errors";
 import { findSecret, secretsOf } from "../config/secret-names";
 import { servicesOf } from "../core/catalogue";
@@ -9,20 +8,14 @@ import { runsOn } from "../core/runs-on";
 import type { Service } from "../core/service";
 import { grouped } from "../util/text";
 import { contentOf, stagesOf } from "./contents";
-import { mistakeIn } from "./extensions";
+import { ofModule } from "./extensions";
 
 /** Runs the functions of a site's services, before anything depends on what they return. @throws ConfigError naming the module. */
 export function refuseBrokenSteps(context: Context): void {
   const { cloud, hosts } = context;
   const own = cloud.catalogue.services.filter(({ module }) => module !== undefined);
-  const asked = <T>(entry: Service, work: () => T): T => {
-    try {
-      return work();
-    } catch (error) {
-      const option = `extensions[${cloud.extensions!.indexOf(entry.module!)}]`;
-      throw new ConfigError(cloud, [mistakeIn(option, `${entry.module!}: ${entry.name}`, error)]);
-    }
-  };
+  const asked = <T>(entry: Service, work: () => T): T =>
+    ofModule(cloud, entry.module!, entry.name, work);
   const present = own.filter((entry) => asked(entry, () => entry.when!(cloud)));
   if (present.length === 0) return;
   const contents = (entry: Service, host: Host): StepContent[] =>
@@ -61,7 +54,9 @@ function checkContent(
   for (const name of [...secrets, ...secretsIn(files)]) {
     if (findSecret(catalogue, name, hosts)) continue;
     const near = didYouMean(name, Object.keys(secretsOf(catalogue)));
-    const fix = near ? `did you mean ${near}?` : "add it to the secrets of defineExtension";
+    const fix = near
+      ? `did you mean ${near}?`
+      : "correct the name, or add it to the secrets of defineExtension";
     throw new Error(`there is no secret ${name}. Fix: ${fix}`);
   }
 }

@@ -1,11 +1,13 @@
 import * as fs from "node:fs";
 import { createRequire } from "node:module";
 import * as path from "node:path";
+import type { Cloud } from "../config";
 import type { Catalogue, Extended } from "../config/catalogue";
-import type { Mistake } from "../config/errors";
+import { ConfigError, type Mistake } from "../config/errors";
 import { account, accountWithBus, type ServiceOptions } from "../config/service-options";
 import type { Purposes } from "../core/catalogue";
 import { defineExtension, type Extension } from "../core/extension";
+import type { SiteRule } from "../core/rule";
 import { isApi, type Service } from "../core/service";
 import { remember } from "../util/once";
 import { conflictsOf } from "./extension-conflicts";
@@ -40,16 +42,27 @@ function extended(builtIn: Catalogue, modules: readonly string[], folder: string
 }
 
 /** What a site's code has thrown, as one line that names its module. */
-export function mistakeIn(option: string, module: string, error: unknown): Mistake {
+function mistakeIn(option: string, module: string, error: unknown): Mistake {
   const { message, stack = "" } = error instanceof Error ? error : new Error(String(error));
   const [text = "", fix] = message.split(". Fix: ");
   const what = text.replace(/\nRequire stack:[^]*/, "").replace(/\s*\n\s*/g, " ");
-  const [, line] = /^\s+at (?!.*node_modules).*\/([^/]+:\d+):\d+\)?$/m.exec(stack) ?? [];
-  return {
-    path: option,
-    what: `${module}: ${what}`,
-    fix: fix ?? `correct ${line && error instanceof TypeError ? line : "the module"}`,
-  };
+  // For these, the first line of the stack is the site's.
+  const isOwn = error instanceof TypeError || error instanceof ReferenceError;
+  const [, line = "the module"] =
+    (isOwn ? /^\s+at .*\/([^/]+:\d+):\d+\)?$/m.exec(stack) : null) ?? [];
+  const usual =
+    error instanceof ReferenceError ? `import it, or correct ${line}` : `correct ${line}`;
+  return { path: option, what: `${module}: ${what}`, fix: fix ?? usual };
+}
+
+/** The same in a function of a module that was loaded. */
+export function ofModule<T>(cloud: Cloud, module: string, name: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    const option = `extensions[${cloud.extensions!.indexOf(module)}]`;
+    throw new ConfigError(cloud, [mistakeIn(option, `${module}: ${name}`, error)]);
+  }
 }
 
 function fileOf(module: string, folder: string): string {
@@ -63,7 +76,7 @@ function fileOf(module: string, folder: string): string {
     }
   }
   throw new Error(
-    "there is no such file or package. Fix: write its path from the project's folder, or install it",
+    "there is no such file or package. Fix: write its path from the project's folder, install it, or remove it from the list",
   );
 }
 
@@ -102,8 +115,19 @@ function withExtension(catalogue: Catalogue, module: string, extension: Extensio
     ...catalogue,
     options: { ...catalogue.options, ...added },
     services: [...catalogue.services, ...own],
-    rules: [...catalogue.rules, ...rules],
+    rules: [...catalogue.rules, ...rules.map((rule) => guarded(rule, module))],
   };
+}
+
+function guarded(rule: SiteRule, module: string): SiteRule {
+  const find: SiteRule["find"] = (plan) => {
+    const found: unknown = rule.find(plan);
+    if (Array.isArray(found) && found.every((each) => typeof each === "string")) return found;
+    throw new Error(
+      `expected a list of sentences from find, got ${JSON.stringify(found)}. Fix: return [] if the rule holds`,
+    );
+  };
+  return { ...rule, find: (plan) => ofModule(plan.cloud, module, rule.name, () => find(plan)) };
 }
 
 function ofSite(entry: Service, module: string): Service {

@@ -1,6 +1,12 @@
 import test from "ava";
 import fc from "fast-check";
-import { ConfigError, hostsWith, type NetworkName, resolveSource } from "../../components/config";
+import {
+  ConfigError,
+  configurationOf,
+  hostsWith,
+  type NetworkName,
+  resolveSource,
+} from "../../components/config";
 import { BUILT_IN } from "../../components/services";
 import {
   type Options,
@@ -125,7 +131,8 @@ test("the result cannot be changed, at any depth", (t) => {
       });
     }
   };
-  walk(cloud, "cloud");
+  t.true(Object.isFrozen(cloud));
+  walk(configurationOf(cloud), "cloud");
   t.throws(() => (cloud.hosts as unknown[]).push({}), { instanceOf: TypeError });
 });
 

@@ -54,7 +54,7 @@ test.after.always(() => {
 });
 
 /** @returns the path of a module with this text, which has all exports in scope. */
-function moduleOf(text: string): string {
+function moduleOf(text: string, script = ""): string {
   const file = path.join(fs.mkdtempSync(path.join(folder, "site-")), "own.ts");
   const names =
     "apiService defineExtension defineOptions hostStep inClear integer script secret tcp";
@@ -62,6 +62,7 @@ function moduleOf(text: string): string {
     file,
     `import { ${names.split(" ").join()} } from ${JSON.stringify(path.join(PACKAGE, "components/extend"))};\n${text}\n`,
   );
+  fs.writeFileSync(path.join(path.dirname(file), "own.sh"), script);
   return file;
 }
 
@@ -252,7 +253,12 @@ const api = (more: string): string =>
   defining(`services: [apiService({ name: "own", why: "w", whenItDies: "d", health: "h", memoryMiB: 1, packages: [],
     options: { namespaces: [] }, conf: () => ({}), apis: [{ port: 7001, purpose: "p", endpoint: { type: "own", description: "d" } }], ${more} })]`);
 
-const MISTAKES: Record<string, [text: string, error: string | RegExp]> = {
+const rule = (find: string): string =>
+  defining(
+    `rules: [{ name: "own", severity: "advisory", demand: "d", reason: "r", fix: "f", find: ${find} }]`,
+  );
+
+const MISTAKES: Record<string, [text: string, error: string | RegExp, script?: string]> = {
   "no export": [
     "",
     "it exports no extension. Fix: end it with export default defineExtension({…})",
@@ -306,7 +312,7 @@ const MISTAKES: Record<string, [text: string, error: string | RegExp]> = {
   ],
   "an unknown secret": [
     withStep('files: { "/etc/own": () => secret("own-key") }'),
-    "own: there is no secret own-key. Fix: add it to the secrets of defineExtension",
+    "own: there is no secret own-key. Fix: correct the name, or add it to the secrets of defineExtension",
   ],
   "a file without text": [
     withStep('files: { "/etc/own": () => {} }'),
@@ -320,12 +326,46 @@ const MISTAKES: Record<string, [text: string, error: string | RegExp]> = {
     `const o = defineOptions("own", { n: integer(1, 2, 1) }); ${withStep("when: (cloud) => o(cloud).n > 0")}`,
     /^own: the stack has no options site\.own/,
   ],
+  "a forgotten import": [
+    withStep("memoryMiB: flag"),
+    "flag is not defined. Fix: import it, or correct own.ts:2",
+  ],
+  "a misspelt role": [
+    withStep('roles: ["computes"]'),
+    'hostStep own: roles[0]: there is no "computes". Fix: did you mean compute?',
+  ],
+  "a bare port": [
+    withStep("ports: [9999]"),
+    /ports\[0\]: expected what tcp\(\) or udp\(\) returns/,
+  ],
+  "a default out of range": [
+    'defineOptions("own", { n: integer(1, 10, 64) })',
+    /^defineOptions own: n: its type refuses its default/,
+  ],
+  "a script that Bash can't read": [
+    withStep('script: script(__dirname, "own.sh")'),
+    /^own\.sh: line 2: syntax error/,
+    "if true; then\n",
+  ],
+  "a check without verify": [
+    withStep('check: script(__dirname, "own.sh")'),
+    /^hostStep own: check: the script has no function verify/,
+    "true\n",
+  ],
+  "a rule without a list": [
+    rule("() => true"),
+    /^own: expected a list of sentences from find, got true/,
+  ],
+  "a rule that throws": [
+    rule("({ cloud }) => cloud.backup.repository"),
+    /^own: Cannot read .* Fix: correct own\.ts:2$/,
+  ],
   "the release's code": [api("inRelease: true"), /Fix: remove inRelease$/],
 };
 
-for (const [name, [text, error]] of Object.entries(MISTAKES))
+for (const [name, [text, error, script]] of Object.entries(MISTAKES))
   test.serial(`${name} gets one error that names the module`, (t) => {
-    const module = moduleOf(text);
+    const module = moduleOf(text, script);
     const lines = errorsOf({ extensions: [module] });
     const [where, what = ""] = lines.join("\n").split(`: ${module}: `);
     t.deepEqual([lines.length, where], [1, "openstack-ha:extensions[0]"]);
@@ -335,9 +375,33 @@ for (const [name, [text, error]] of Object.entries(MISTAKES))
 
 test.serial("a module that is missing or listed twice gets one error", (t) => {
   t.deepEqual(errorsOf({ extensions: "site/audit.ts" }), [
-    "openstack-ha:extensions[0]: site/audit.ts: there is no such file or package. Fix: write its path from the project's folder, or install it",
+    "openstack-ha:extensions[0]: site/audit.ts: there is no such file or package. Fix: write its path from the project's folder, install it, or remove it from the list",
   ]);
   t.deepEqual(errorsOf({ extensions: [EXAMPLES[0], "examples/extension/audit"] }), [
     "openstack-ha:extensions[1]: examples/extension/audit: it is listed twice. Fix: keep one",
   ]);
+});
+
+test.serial("a script from Windows is the same script", async (t) => {
+  const module = moduleOf(
+    withStep('script: script(__dirname, "own.sh")'),
+    "\uFEFFif true; then\r\n  echo\r\nfi\r\n",
+  );
+  const steps = stepsOf(await planOf({ ...plain, extensions: [module] }));
+  const { script } = steps.find(({ resource }) => resource.name === "own-start-cmp1")!.document;
+  t.regex(script!, /\nif true; then\n {2}echo\nfi\n/);
+});
+
+test.serial("each module of the manual works as printed", (t) => {
+  const page = fs.readFileSync(path.join(PACKAGE, "docs/extend.md"), "utf8");
+  const modules = [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, text], i) => {
+    const file = path.join(folder, `manual-${i}.ts`);
+    fs.writeFileSync(
+      file,
+      text!.replace("openstack-ha/extend", path.join(PACKAGE, "components/extend")),
+    );
+    return file;
+  });
+  t.is(modules.length, 3);
+  t.deepEqual(errorsOf({ extensions: modules }), []);
 });

@@ -1,6 +1,7 @@
 import { type Cloud, ConfigError, resolveSource, type Source } from "../../../components/config";
 import type { Resolved } from "../../../components/config/parse";
 import type { Context } from "../../../components/core/context";
+import { Journal } from "../../../components/core/journal";
 import { iniFiles } from "../../../components/engine/contents";
 import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/core/host";
@@ -8,6 +9,9 @@ import { stackFirstValues } from "../../project/first-values";
 import { namesOf } from "../../project/stack-file";
 import { byNetwork } from "../../../components/config/layout";
 import { refuseBrokenSteps } from "../../../components/engine/extension-steps";
+import { Order } from "../../../components/engine/order";
+import { nextHistory } from "../../../components/release/history";
+import { Secrets } from "../../../components/secrets";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
 export function checked(stack: string, source: () => Source): Resolved | ConfigError {
@@ -36,4 +40,17 @@ function checkSteps(cloud: Cloud): void {
   const context = { cloud, hosts } as Context;
   refuseBrokenSteps(context);
   if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
+  if (cloud.catalogue.rules.length > 0) tryRules(context);
+}
+
+/** Only whether the site's rules work. What they find is for a preview to report. */
+function tryRules({ cloud, hosts }: Context): void {
+  const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
+  const journal = new Journal({ resources: [], pending: [] });
+  const { steps } = new Order(
+    { cloud, hosts, inCloud: {}, journal, secrets },
+    nextHistory(cloud, undefined),
+  );
+  const documents = steps.map(({ document }) => document);
+  for (const { find } of cloud.catalogue.rules) find({ cloud, documents });
 }

@@ -4,7 +4,7 @@ import { contentOf, stagesOf } from "../../../components/engine/contents";
 import { RUNNER } from "../../../components/core/document";
 import { bmcFencing } from "../../../components/hosts/fencing";
 import type { Host } from "../../../components/core/host";
-import type { Cloud } from "../../../components/config";
+import { type Cloud, configurationOf } from "../../../components/config";
 import { BUILT_IN } from "../../../components/services";
 import type { ResourceState } from "../../../plan/plan";
 import { eventsOf } from "../../../plan/report/events";
@@ -28,7 +28,7 @@ export function effectsOfOptions(cloud: Cloud): ReadonlyMap<string, string> {
     .filter(([path]) => !path.startsWith("fencing.watchdog"));
   return new Map(
     settings.map(([path, value]) => {
-      const changed = structuredClone(cloud);
+      const changed = { ...structuredClone(configurationOf(cloud)), catalogue: cloud.catalogue };
       set(changed as unknown as Options, path, value);
       return [path, effect(before, states(changed))];
     }),
