@@ -1,6 +1,7 @@
 import test from "ava";
 import { parse } from "yaml";
 import { withContent } from "../../cli/project/yaml-edit";
+import { configurationOf } from "../../components/config";
 import { type Path, withValue } from "../../components/config/tree";
 import { parseYaml } from "../../components/config/yaml";
 import { optionsOf, parsedCloud } from "../fixtures/config/fixtures";
@@ -11,7 +12,9 @@ import { Site, splitHosts } from "./support/site";
 
 test.serial("check prints the configuration and its warnings, and no secret", async (t) => {
   const text = edited(EXAMPLE, added("nova: {debug: true}"), added("seed: {secure: v1:abc}"));
-  const configuration = parsedCloud({ ...optionsOf(EXAMPLE), nova: { debug: true } }, "dev");
+  const configuration = configurationOf(
+    parsedCloud({ ...optionsOf(EXAMPLE), nova: { debug: true } }, "dev"),
+  );
   const site = new Site(t, text);
   const { status, stdout, stderr } = await site.config("check");
   t.is(status, 0, stderr);

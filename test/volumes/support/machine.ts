@@ -20,7 +20,8 @@ systemctl unmask systemd-udevd.service systemd-udev-trigger.service
 truncate -s 8G /tmp/vda /tmp/vdb
 mkdir /tmp/root && mount --bind / /tmp/root`;
 
-const BOOT = `qemu-system-x86_64 -accel kvm -accel tcg -m 3G -nodefaults -display none -serial file:/tmp/console -daemonize
+// Never KVM: some virtual machines offer one in which no kernel boots.
+const BOOT = `qemu-system-x86_64 -accel tcg -m 3G -nodefaults -display none -serial file:/tmp/console -daemonize
 -kernel /vmlinuz -initrd /initrd.img -device virtio-rng
 -append 'root=root rootfstype=9p rootflags=trans=virtio,cache=loose,msize=512000 rw console=ttyS0 mitigations=off'
 -virtfs local,path=/tmp/root,mount_tag=root,security_model=passthrough,multidevs=remap
