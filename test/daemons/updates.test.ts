@@ -15,7 +15,7 @@ const MODULES = "usr/lib/python3/dist-packages";
 
 /** Both arguments are commands of archive.sh that build packages. */
 async function hostWith(t: ExecutionContext, installed: string, inSnapshot: string) {
-  const image = await Image.open("controller");
+  const image = await Image.open("controller-network-storage");
   t.teardown(() => {
     image.close();
   });
