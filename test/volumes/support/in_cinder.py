@@ -35,13 +35,16 @@ for name in sys.argv[1:]:
     service.driver.do_setup(admin)
     service.driver.check_for_setup_error()
     service.driver.set_initialized()
+    service.stats["pools"] = {}
     kind = volume_types.get_volume_type_by_name(admin, "__DEFAULT__")["id"]
     volume = objects.Volume(
         admin, host=f"{service.host}#{name}", project_id="p", size=1, status="creating", user_id="u", volume_type_id=kind
     )
     volume.create()
     service.create_volume(admin, volume, allow_reschedule=False)
-    attachment = objects.VolumeAttachment(admin, attach_status="reserved", instance_uuid=str(uuid.uuid4()), volume_id=volume.id)
+    attachment = objects.VolumeAttachment(
+        admin, attach_mode="rw", attach_status="reserved", instance_uuid=str(uuid.uuid4()), volume_id=volume.id
+    )
     attachment.create()
     connector = volume_utils.brick_get_connector_properties(service.configuration.use_multipath_for_image_xfer)
     found = service.attachment_update(admin, volume, connector, attachment.id)
