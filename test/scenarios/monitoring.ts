@@ -61,7 +61,8 @@ const stopped = (hosts: string[], unit: string, summary: RegExp): Fault => [
   summary,
 ];
 
-const FAULTS: Record<string, Fault> = {
+/** @param spare A controller without the internal VIP. The one that has it reads the result of the last backup from its own database. */
+const faultsWith = (spare: string): Record<string, Fault> => ({
   ApiServerDown: stopped(["ctl2"], "placement-api", /^placement is down on ctl2/),
   ServiceDown: stopped(CONTROLLERS, "glance-api", /^glance answers on no controller/),
   CheckFails: stopped(
@@ -92,24 +93,26 @@ const FAULTS: Record<string, Fault> = {
     /on ctl2/,
   ],
   DatabaseMemberDown: [
-    ["ctl3"],
-    "crm_resource -r galera-clone --ban --node ctl3",
+    [spare],
+    `crm_resource -r galera-clone --ban --node ${spare}`,
     "crm_resource -r galera-clone --clear",
-    /on ctl3/,
+    new RegExp(`on ${spare}`),
   ],
-};
+});
 
 test.serial("each of eleven faults reaches the receiver", async (t) => {
+  const holder = await site.on("ctl1", "crm_resource -r vip-internal --locate --quiet");
+  const faults = faultsWith(CONTROLLERS.findLast((host) => host !== holder)!);
   const begun = Date.now();
   // Instance HA would switch the host on again before any alert.
   for (const host of CONTROLLERS) await site.on(host, "systemctl stop openstack-ha-instances");
-  for (const [name, [hosts, cause]] of Object.entries(FAULTS)) {
+  for (const [name, [hosts, cause]] of Object.entries(faults)) {
     for (const host of hosts) await site.on(host, cause);
     if (name === "BackupFails") t.is(await site.cloud("backup"), 1);
   }
   await power(site.lab, "off", "cmp1");
   t.teardown(async () => {
-    for (const [hosts, , repair] of Object.values(FAULTS).reverse())
+    for (const [hosts, , repair] of Object.values(faults).reverse())
       for (const host of hosts) await site.on(host, repair);
     await power(site.lab, "on", "cmp1");
     await until("cmp1", async () => (await site.on("cmp1", "echo on")) === "on", 120);
@@ -118,7 +121,7 @@ test.serial("each of eleven faults reaches the receiver", async (t) => {
   });
   const expected = [
     ["HostDown", /^cmp1 /] as const,
-    ...Object.entries(FAULTS).map(([name, fault]) => [name, fault[3]] as const),
+    ...Object.entries(faults).map(([name, fault]) => [name, fault[3]] as const),
   ];
   for (const [name, summary] of expected) {
     const find = () =>
