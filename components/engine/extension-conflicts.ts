@@ -79,7 +79,8 @@ function ofOptions(catalogue: Catalogue, { options }: Added): string[] {
   const blocks = Object.values(options).flatMap((each) => Object.keys(each.blocks ?? {}));
   const secrets = Object.values(options).flatMap((each) => Object.keys(each.secrets ?? {}));
   const isTaken = (name: string): boolean =>
-    name.startsWith(OTHER) || findSecret(catalogue, name, { has: (host) => host !== "" }) !== undefined;
+    name.startsWith(OTHER) ||
+    findSecret(catalogue, name, { has: (host) => host !== "" }) !== undefined;
   return [
     ...blocks
       .filter((name) => name in siteBlocks(catalogue))

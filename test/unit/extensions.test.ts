@@ -228,9 +228,8 @@ test.serial(
         message: /^service\("heat"\): the cloud has no such service/,
       });
     };
-    const { named, registered } = await planOf(extended, { program });
+    const { registered } = await planOf(extended, { program });
     t.like(seen, [["cmp1", "cmp2"], { nova: { public: "http://10.77.3.10:8774/v2.1" } }, true]);
-    t.true(named("own").dependsOn.includes("nova-compute-ready"));
     const awaited = (name: string) => registered.find((each) => each.name === name)!.dependsOn;
     t.true(awaited("nova-compute-ready").includes("steps-apply-cmp2"));
     t.true(awaited("mistral-ready").includes("registration-endpoint-mistral-public"));

@@ -2,7 +2,6 @@ import { execFileSync, spawnSync, type SpawnSyncReturns } from "node:child_proce
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
-import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { readScript } from "../../components/core/document";
 import { development } from "./support/clouds";

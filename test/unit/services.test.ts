@@ -5,7 +5,7 @@ import { service, servicesIn, servicesOf } from "../../components/core/catalogue
 import { scriptFile } from "../../components/core/document";
 import { hostsRunning } from "../../components/core/runs-on";
 import type { Port } from "../../components/core/service";
-import { BUILT_IN, type ServiceName } from "../../components/services";
+import { BUILT_IN } from "../../components/services";
 import type { Cloud } from "../../components/config";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { clouds } from "./support/clouds";
@@ -122,7 +122,7 @@ test("a name is used once", (t) => {
     .flatMap((entry) => entry.frontends ?? [])
     .map(({ name }) => name);
   t.is(new Set(frontends).size, frontends.length);
-  for (const name of names) t.is(service(BUILT_IN, name as ServiceName).name, name);
+  for (const name of names) t.is(service(BUILT_IN, name).name, name);
 });
 
 test("a service is for the hosts of a role or more, and only controllers' services make an identity service", (t) => {
@@ -130,7 +130,7 @@ test("a service is for the hosts of a role or more, and only controllers' servic
     t.true(roles.length > 0 && new Set(roles).size === roles.length, name);
     if (!needsCompute) t.true(roles.includes("controller"), name);
     // All of a service's own words.
-    const { why, whenItDies, health } = service(BUILT_IN, name as ServiceName);
+    const { why, whenItDies, health } = service(BUILT_IN, name);
     for (const text of [why, whenItDies, health]) t.true(text.length > 5, name);
   }
 });

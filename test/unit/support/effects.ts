@@ -8,7 +8,7 @@ import { type Cloud, configurationOf } from "../../../components/config";
 import { BUILT_IN } from "../../../components/services";
 import type { ResourceState } from "../../../plan/plan";
 import { eventsOf } from "../../../plan/report/events";
-import { type Options, set } from "../../fixtures/config/fixtures";
+import { set } from "../../fixtures/config/fixtures";
 import { five } from "./clouds";
 import { byNetwork } from "../../../components/config/layout";
 
@@ -29,7 +29,7 @@ export function effectsOfOptions(cloud: Cloud): ReadonlyMap<string, string> {
   return new Map(
     settings.map(([path, value]) => {
       const changed = { ...structuredClone(configurationOf(cloud)), catalogue: cloud.catalogue };
-      set(changed as unknown as Options, path, value);
+      set(changed, path, value);
       return [path, effect(before, states(changed))];
     }),
   );

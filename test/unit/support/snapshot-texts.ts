@@ -22,10 +22,7 @@ const sources = new Map(
     )
     .filter((entry) => entry.isFile())
     .map((entry) => path.join(entry.parentPath, entry.name))
-    .map((file) => [
-      fs.readFileSync(file, "utf8"),
-      path.relative(PACKAGE, file),
-    ]),
+    .map((file) => [fs.readFileSync(file, "utf8"), path.relative(PACKAGE, file)]),
 );
 
 interface Part {
@@ -58,12 +55,18 @@ const sortKey = ({ title }: Part): string => `${Number(title.startsWith("/"))}${
 function stepPart({ absent, directories = {}, params = {}, secrets, step }: Document): Part {
   const lines = [
     `timeout ${step.timeout} s`,
-    ...Object.entries(directories).map(([name, spec]) => `directory ${name} ${JSON.stringify(spec)}`),
+    ...Object.entries(directories).map(
+      ([name, spec]) => `directory ${name} ${JSON.stringify(spec)}`,
+    ),
     ...(absent ? [`absent: ${absent.join(" ")}`] : []),
     ...(secrets ? [`secrets: ${JSON.stringify(secrets)}`] : []),
     ...Object.entries(params).map(([name, value]) =>
       String(value).includes("\n")
-        ? `${name}:\n${[value].flat().join("\n").trimEnd().replace(/^(?=.)/gm, "  ")}`
+        ? `${name}:\n${[value]
+            .flat()
+            .join("\n")
+            .trimEnd()
+            .replace(/^(?=.)/gm, "  ")}`
         : `${name}: ${JSON.stringify(value)}`,
     ),
   ];
@@ -71,7 +74,16 @@ function stepPart({ absent, directories = {}, params = {}, secrets, step }: Docu
   return { host, service, title: `step ${stage}`, text: `${lines.join("\n")}\n` };
 }
 
-function filePart({ content, group = "root", host, mode = "0644", owner = "root", path: title, step, validate }: RenderedFile): Part {
+function filePart({
+  content,
+  group = "root",
+  host,
+  mode = "0644",
+  owner = "root",
+  path: title,
+  step,
+  validate,
+}: RenderedFile): Part {
   const source = sources.get(content);
   const head = [
     `${mode} ${owner}:${group} by ${step}`,
