@@ -19,12 +19,12 @@ export const audit = hostStep({
   name: "audit",
   why: "records who changes the configuration and the accounts of a host",
   roles: ["controller", "compute", "network", "storage"],
+  // A lab's containers can't reach the kernel's audit system.
+  when: ({ backend }) => backend !== "lab",
   packages: ["auditd"],
   files: {
     "/etc/audit/auditd.conf": (cloud) => ({
       content: lines(
-        // The kernel has one audit daemon, and sends nothing to those in a lab's containers.
-        `local_events = ${cloud.backend === "lab" ? "no" : "yes"}`,
         "log_file = /var/log/audit/audit.log",
         `max_log_file = ${options(cloud).logMiB}`,
         "max_log_file_action = ROTATE",
@@ -37,12 +37,10 @@ export const audit = hostStep({
     }),
     "/etc/audit/rules.d/site.rules": () =>
       lines(...WATCHED.map((path) => `-w ${path} -p wa -k site`)),
-    "/etc/systemd/system/audit-rules.service.d/site.conf": ({ backend }) =>
-      lines("[Unit]", ...(backend === "lab" ? ["ConditionVirtualization=!container"] : [])),
   },
   units: ["auditd.service"],
   check: script(__dirname, "verify-audit.sh"),
-  params: ({ backend }) => ({ rules: backend === "lab" ? 0 : WATCHED.length }),
+  params: () => ({ rules: WATCHED.length }),
 });
 
 export default defineExtension({

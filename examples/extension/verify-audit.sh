@@ -5,7 +5,6 @@ verify() {
   local wanted loaded
   units_active auditd.service || return
   wanted=$(param rules)
-  ((wanted > 0)) || return 0
   loaded=$(auditctl -l -k site | grep -c site) || true
   ((loaded == wanted)) || {
     echo "expected $wanted audit rules, got $loaded"

@@ -6,7 +6,7 @@ import { onControllers, site } from "./support/lab";
 
 // The examples of docs/extend.md are added, used, changed, repaired and deleted.
 
-const UNITS = "systemctl is-active auditd mistral-api mistral-engine | xargs";
+const UNITS = "systemctl is-active lldpd mistral-api mistral-engine | xargs";
 
 const WORKFLOW = `version: "2.0"
 greet:
@@ -24,21 +24,20 @@ async function asMember(path: string, method = "GET"): Promise<number> {
 
 test.serial("a step and a service deploy, and status checks them", async (t) => {
   fs.cpSync("node_modules/openstack-ha/examples/extension", "site", { recursive: true });
-  await printed("config set extensions site/audit.ts,site/mistral.ts");
+  const guide = fs.readFileSync("node_modules/openstack-ha/docs/extend.md", "utf8");
+  fs.writeFileSync("site/neighbours.ts", /```ts\n([^]*?)```/.exec(guide)![1]!);
+  await printed("config set extensions site/audit.ts,site/mistral.ts,site/neighbours.ts");
   t.is(await site.up(), 0);
   t.deepEqual(new Set(await onControllers(UNITS)), new Set(["active active active"]));
-  t.regex(await printed("status"), /audit[^]*mistral/);
+  t.regex(await printed("status"), /mistral[^]*neighbours/);
   t.is(await asMember("/v2/workflows"), 403);
 });
 
 test.serial("a changed option names its restarts, and takes effect", async (t) => {
   await printed("config set site.mistral.role member");
-  await printed("config set site.audit.logMiB 16M");
   const report = await printed("preview --report");
-  t.regex(report, /auditd\.service.* restarts/);
   t.regex(report, /Mistral's engine.* restarts/);
   t.is(await site.up(), 0);
-  t.is(await site.on("ctl2", "grep '^max_log_file ' /etc/audit/auditd.conf"), "max_log_file = 16");
   t.is(await asMember("/v2/workflows"), 200);
   t.is(await asMember("/maintenance"), 403);
 });
@@ -54,10 +53,10 @@ test.serial("a member runs a workflow with the stock client", async (t) => {
 });
 
 test.serial("drift finds a stopped unit of the site's", async (t) => {
-  await site.on("ctl3", "systemctl stop auditd");
+  await site.on("ctl3", "systemctl stop lldpd");
   t.is(await site.cloud("drift"), 1);
-  t.regex(site.console, /started auditd\.service/);
-  await site.on("ctl3", "systemctl start auditd");
+  t.regex(site.console, /started lldpd\.service/);
+  await site.on("ctl3", "systemctl start lldpd");
 });
 
 test.serial("the deleted modules' daemons stop", async (t) => {

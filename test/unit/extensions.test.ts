@@ -35,6 +35,8 @@ import { filesOn } from "./support/rendered";
 const EXAMPLES = ["./examples/extension/audit.ts", "examples/extension/mistral.ts"];
 const plain = {
   ...readStackFile("Pulumi.five.yaml"),
+  // A lab has no audit daemon.
+  backend: "libvirt",
   release: "2026.1",
   monitoring: { enabled: true },
 };

@@ -150,7 +150,7 @@ test.serial("with multipath, a server writes after one path is lost", async (t) 
   t.is(await read("array", "/dev/cinder-volumes"), BLOCK);
 });
 
-// A lab's containers can't: the kernel has one audit daemon.
+// A lab's containers can't reach the kernel's audit system.
 test.serial("the example of docs/extend.md records a change of the accounts", async (t) => {
   const options = {
     ...readStackFile("Pulumi.libvirt.yaml"),
