@@ -16,25 +16,29 @@ function had(journal: Journal, { name }: Service, host: Pick<Host, "name">): boo
   return ["install", "stop"].some((stage) => journal.has(`${name}-${stage}-${host.name}`));
 }
 
-/** The services that the cloud had, and has no longer. */
-export function removedServices({ cloud, journal }: Pick<Context, "cloud" | "journal">): Service[] {
-  const present = servicesIn(cloud);
-  return cloud.catalogue.services.filter(
-    (each) => !present.includes(each) && cloud.hosts.some((host) => had(journal, each, host)),
+function isRemoved(
+  { cloud, journal }: Pick<Context, "cloud" | "journal">,
+  entry: Service,
+): boolean {
+  return (
+    !servicesIn(cloud).includes(entry) && cloud.hosts.some((host) => had(journal, entry, host))
   );
+}
+
+/** The services that the cloud had, and has no longer. */
+export function removedServices(context: Pick<Context, "cloud" | "journal">): Service[] {
+  return context.cloud.catalogue.services.filter((each) => isRemoved(context, each));
 }
 
 /** The hosts that get a service's step `stop`. A site can also take a role from one of its own, which then stops there alone. */
 export function stoppingOn(context: Context, entry: Service): readonly Host[] {
+  if (entry.layer !== "site")
+    return isRemoved(context, entry) ? presentHosts(hostsRunning(context, entry)) : [];
   const { cloud, hosts, journal } = context;
   const stays = servicesIn(cloud).includes(entry);
-  if (entry.layer === "site")
-    return presentHosts(hosts).filter(
-      (host) => had(journal, entry, host) && !(stays && runsOn(host, entry)),
-    );
-  return !stays && hosts.some((host) => had(journal, entry, host))
-    ? presentHosts(hostsRunning(context, entry))
-    : [];
+  return presentHosts(hosts).filter(
+    (host) => had(journal, entry, host) && !(stays && runsOn(host, entry)),
+  );
 }
 
 export function stopContent(
