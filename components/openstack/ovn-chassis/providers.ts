@@ -36,11 +36,9 @@ export function providerIds(cloud: Cloud, host: HostConfig): Record<string, stri
     `0e${digest(`${cloud.stack}/${host.name}/${network}`).slice(0, 10).replace(/../g, ":$&")}`;
   return {
     "ovn-bridge-mappings": own.map(({ name }) => `${name}:${bridgeOf(name)}`).join(),
-    // A router is on all hosts. In a VLAN, the switches would see its MAC address jump between them.
-    "ovn-chassis-mac-mappings": own
-      .filter(({ onCompute }) => onCompute)
-      .map(({ name }) => `${name}:${mac(name)}`)
-      .join(),
+    // A router is on all hosts, and the switches would see its MAC address jump between them. Also on a network that only gateways have:
+    // before 25.03.1, OVN refreshes a router's neighbours from each host of its servers, and its floating IPs then stop for 10 s.
+    "ovn-chassis-mac-mappings": own.map(({ name }) => `${name}:${mac(name)}`).join(),
     "ovn-cms-options": isGateway(host) ? gatewayOptions(cloud) : "",
   };
 }
