@@ -44,7 +44,7 @@ const WITHOUT_SEED = [
   "ssh",
 ];
 /** Commands that change the stack's file or its state anyway, so they write a lost seed back. */
-const WRITING = /^(up|destroy|update|restore|certificate renew|host (?!reboot))/;
+const WRITING = /^(up|destroy|update|restore|certificate renew|host (?!reboot|network))/;
 
 /** What a file of a command exports. It may return an exit code. */
 type Run = (
@@ -147,7 +147,7 @@ command("init", "write a site's own project into this folder")
   .addOption(
     new Option(
       "--discover [hosts...]",
-      "describe these servers by SSH, each as [USER@]HOST[:PORT]; it changes nothing on them",
+      "describe these servers by their BMCs or by SSH, each as [USER@]HOST[:PORT]; it changes nothing on them",
     )
       .implies({ backend: "inventory" })
       .conflicts(["keystoneOnly", "oneHost"]),
@@ -234,6 +234,9 @@ command("monitoring", "print the address and login of the overview with graphs a
   "--export <folder>",
   "write files for your own Prometheus and Grafana instead",
 );
+command("support", "write an archive of versions, status and logs, without secrets")
+  .option("--output <file>", "(default: support-STACK-DATE.tar.gz)")
+  .option("--hours <number>", "how far back the journals go", wholeNumber, 24);
 command("ssh <host> [command...]", "log in to a host, or run a command there").passThroughOptions();
 
 program.commandsGroup("Operate:");
@@ -276,7 +279,29 @@ command("rotate", "move the cloud to a new seed, or go on with that", secret)
   .requiredOption("--all", "all that come from the seed; for a single one, raise secretVersions")
   .option(...YES);
 command("recover", "write the deployed cloud's seed from the state into the stack file", secret);
-const host = group("host", "drain, activate, reboot or replace a host");
+const host = group("host", "install, drain, reboot, replace or retire a host");
+const SERVE = [
+  "--serve <address:port>",
+  "where BMCs reach this machine, for the installer's medium (default: by its routes, any port)",
+] as const;
+const ERASE_DATA = [
+  "--erase-data",
+  "also erase system disks that hold data, except Ceph's",
+] as const;
+command("install [name...]", "install Debian on empty servers through their BMCs", host)
+  .option("--all", "every host that has no system yet")
+  .option("--iso <file>", "only write the installer's medium, to mount it by hand")
+  .option(...ERASE_DATA)
+  .option(...SERVE)
+  .option(...YES);
+command("inspect [name...]", "boot the installer, and add the ports and disks that it finds", host)
+  .option("--all", "every host whose ports or disks the stack file lacks")
+  .option(...SERVE)
+  .option(...YES);
+command("network <name>", "show the host's network files, as they follow from the stack file", host)
+  .option("--apply", "reboot the host with them. It goes back if SSH doesn't return")
+  .option("--from <address>", "the address that the host has now, if it is another")
+  .option(...YES);
 command(
   "drain <name>",
   "move its servers and data away and stop its services at the next up",
@@ -284,12 +309,23 @@ command(
 );
 command("activate <name>", "put it back in service at the next up", host);
 command("reboot <name...>", "reboot hosts one at a time; running servers move away first", host);
-command("replace <name>", "deploy it as a new machine at the next up", host);
+command(
+  "replace <name>",
+  "reinstall a lost host, which joins at the next up and keeps its OSDs",
+  host,
+)
+  .option(...ERASE_DATA)
+  .option(...SERVE)
+  .option(...YES);
 command(
   "replace-disk <name> [old] [new]",
   "give Ceph a new disk at the next up; name the paths if they differ",
   host,
 );
+command("retire <name> [role...]", "take these roles from it at the next up, by default all", host);
+command("wipe <name>", "erase the disks of a retired host, and switch it off", host)
+  .option(...SERVE)
+  .option(...YES);
 const lab = group("lab", "the hosts of a lab");
 command("power", "cut a host's power, or restore it. Fencing may restore it too", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))
@@ -299,6 +335,13 @@ command("prune", "remove the old images that no lab on this machine uses", lab);
 
 program.commandsGroup("Test:");
 command("first-server", "boot two servers, pass a volume between them, and remove them");
+command(
+  "drill [part...]",
+  "before production: migrate, fence each controller, restore a backup, send an alert",
+)
+  .option("--with-tenants", "although the cloud has servers (VMs) of its users; --yes does not")
+  .option("--output <file>", "the result, in Markdown (default: drill-STACK-DATE.md)")
+  .option(...YES);
 command(
   "verify [regex]",
   "run OpenStack's own tests, Tempest, against the cloud: the smoke tests, or those that match",

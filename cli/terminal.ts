@@ -1,4 +1,5 @@
 import * as readline from "node:readline/promises";
+import { text } from "node:stream/consumers";
 import type { Cloud, HostConfig } from "../components/config";
 import { plural } from "../components/util/text";
 
@@ -33,4 +34,17 @@ export async function ask(question: string, wanted: RegExp): Promise<boolean> {
   const answer = await terminal.question(`${question} `);
   terminal.close();
   return wanted.test(answer.trim());
+}
+
+/** From standard input. A terminal doesn't show it. */
+export async function askSecret(question: string): Promise<string> {
+  if (!process.stdin.isTTY) return (await text(process.stdin)).replace(/\r?\n$/, "");
+  process.stderr.write(`${question} `);
+  // Without an output, it echoes nothing.
+  const terminal = readline.createInterface({ input: process.stdin, terminal: true });
+  terminal.on("SIGINT", () => process.exit(130));
+  const answer = await terminal.question("");
+  terminal.close();
+  process.stderr.write("\n");
+  return answer;
 }

@@ -72,7 +72,7 @@ async function printList(repository: Repository): Promise<void> {
 }
 
 /** As its timer does: on all controllers, of which one does the work. */
-async function runJob(cloud: Cloud, kind: "backup" | "check"): Promise<void> {
+export async function runJob(cloud: Cloud, kind: "backup" | "check"): Promise<void> {
   const controllers = presentHosts(hostsWith(cloud, "controller"));
   const result = async (): Promise<string[]> => {
     const input = `SET wsrep_sync_wait = 1; SELECT good, COALESCE(error, '') FROM openstack_ha.backups WHERE kind = '${kind}'`;

@@ -1,6 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { resourcesOf, scanApi } from "../operations/drift/cloud";
 import { isSettled, repairPlan, type RepairPlan } from "../operations/drift/plan";
+import { withNetworks } from "../operations/drift/networks";
 import { applyPlan, previewPlan } from "../operations/drift/repair";
 import { exitCode, findings, NONE, type Scan, toJson, toText } from "../operations/drift/report";
 import { type HostScan, scanHosts } from "../operations/drift/scan";
@@ -59,7 +60,7 @@ async function scanCloud(
   const started = Date.now();
   const resources = cloud ? resourcesOf(state) : [];
   const known = new Map(stackCloud(stack).hosts.map((host) => [host.name, host]));
-  const [hosts, api] = await Promise.all([
+  const [scanned, api] = await Promise.all([
     scanHosts(
       plannedSteps(state),
       async (name, documents) => {
@@ -72,6 +73,7 @@ async function scanCloud(
     resources.length ? scanApi(stack, resources) : undefined,
   ]);
   if (api) progress(api);
+  const hosts = await withNetworks(stackCloud(stack), scanned);
   const seconds = (Date.now() - started) / 1000;
   return { stack, hosts, seconds, ...(api ? { cloud: api } : {}) };
 }

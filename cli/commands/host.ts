@@ -1,52 +1,128 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { OpenStack } from "../../components/access/openstack";
+import type { HostConfig } from "../../components/config";
+import { builtRoles } from "../../components/config/retired";
 import { reboot } from "../../components/guards/reboot";
-import { stackOutputs } from "../project/state";
+import { hostNetwork, type NetworkOptions } from "../operations/host-network";
+import { inspect } from "../operations/install/inspect";
+import { install, type InstallOptions } from "../operations/install/install";
+import { wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
-import { forThisStack } from "../program";
+import { FOUND_PROBLEM, forThisStack } from "../program";
+import { openStack } from "../project/engine";
 import { stackCloud } from "../project/stack";
+import { planHostEdit } from "../project/stack-edit";
+import { projectText } from "../project/stack-file";
+import { writeProjectFile } from "../project/stack-write";
+import { stackOutputs } from "../project/state";
 import { announce, knownHost } from "../terminal";
 import { run as preview } from "./preview";
-import { planHostEdit } from "../project/stack-edit";
-import { writeProjectFile } from "../project/stack-write";
 
-type Verb = "activate" | "drain" | "reboot" | "replace" | "replace-disk";
-type Disks = readonly [old?: string, next?: string];
+type Options = InstallOptions & NetworkOptions;
+type Change = readonly [option: string, value: unknown];
 
-/** Reboots hosts, or changes one in the file that lists it and shows what `up` would do. */
-export async function run(
-  stack: string,
-  _: unknown,
-  verb: Verb,
-  names: string | readonly string[],
-  ...disks: Disks
-): Promise<number> {
-  if (typeof names === "string") return edit(stack, verb, names, disks);
+type Arguments =
+  | readonly ["activate" | "drain" | "network" | "replace" | "wipe", string]
+  | readonly ["inspect" | "install" | "reboot", readonly string[]]
+  | readonly ["replace-disk", string, (string | undefined)?, (string | undefined)?]
+  | readonly ["retire", string, readonly string[]];
+
+export async function run(stack: string, options: Options, ...args: Arguments): Promise<number> {
+  const status = (isDone: boolean): number => (isDone ? 0 : FOUND_PROBLEM);
+  switch (args[0]) {
+    case "inspect":
+      return status(await inspect(stack, args[1], options));
+    case "install":
+      return status(await install(stack, args[1], options));
+    case "network":
+      return hostNetwork(stack, args[1], options);
+    case "wipe":
+      return status(await wipe(stack, args[1], options));
+    case "reboot":
+      return rebootHosts(stack, args[1]);
+  }
+  const host = knownHost(stackCloud(stack), args[1]);
+  switch (args[0]) {
+    case "activate":
+      return edit(stack, host, [
+        ["state", "active"],
+        ...(host.retired && host.state !== "absent" ? [["retired", undefined] as const] : []),
+      ]);
+    case "drain":
+      return edit(stack, host, [["state", "drained"]]);
+    case "replace":
+      return replace(stack, host, options);
+    case "replace-disk":
+      return edit(stack, host, [diskReplacement(host, args[2], args[3])]);
+    case "retire":
+      return edit(stack, host, [["retired", retiredRoles(host, args[2])]]);
+  }
+}
+
+async function rebootHosts(stack: string, names: readonly string[]): Promise<number> {
   const cloud = stackCloud(stack);
   announce(cloud);
   const hosts = names.map((name) => knownHost(cloud, name));
-  const login = (): Promise<OpenStack> => OpenStack.admin(stackOutputs(stack));
-  await reboot(cloud, hosts, login, (text) => {
-    console.log(text);
-  });
+  await reboot(cloud, hosts, () => OpenStack.admin(stackOutputs(stack)), console.log);
   return 0;
 }
 
-async function edit(stack: string, verb: Verb, name: string, [old, next]: Disks): Promise<number> {
-  const host = knownHost(stackCloud(stack), name);
-  const { file, before, after } =
-    verb === "replace"
-      ? planHostEdit(stack, host.name, "rebuild", host.rebuild + 1)
-      : verb === "replace-disk"
-        ? planHostEdit(stack, host.name, ...diskReplacement(host, old, next))
-        : planHostEdit(stack, host.name, "state", verb === "drain" ? "drained" : "active");
+function retiredRoles(host: HostConfig, words: readonly string[]): string[] {
+  const all: readonly string[] = builtRoles(host);
+  const named = words.flatMap((each) => each.toLowerCase().split(/[\s,]+/)).filter(Boolean);
+  const other = named.find((role) => !all.includes(role));
+  if (other)
+    throw new Error(`${host.name} has no role ${other}. Fix: choose from ${all.join(", ")}`);
+  const retired = [...named, ...(host.retired ?? [])];
+  return all.filter((role) => named.length === 0 || retired.includes(role));
+}
+
+/** A host that `host install` can install gets its new system at once. */
+async function replace(stack: string, host: HostConfig, options: Options): Promise<number> {
+  if (!host.install) return edit(stack, host, [["rebuild", host.rebuild + 1]]);
+  const known = (await openStack(stack)).known.find(({ name }) => name === host.name);
+  if (!known)
+    throw new Error(
+      `${host.name} is no host of the cloud yet. Fix: run \`./cloud host install ${host.name}\``,
+    );
+  // An interrupted run has raised it already.
+  const status = await edit(
+    stack,
+    host,
+    [["rebuild", Math.max(host.rebuild, known.rebuild + 1)]],
+    false,
+  );
+  if (status !== 0) return status;
+  const isDone = await install(stack, [host.name], options);
+  console.log(
+    forThisStack(
+      isDone
+        ? `To let it join: ./cloud up -s ${stack}`
+        : `To go on: ./cloud host replace ${host.name}. To keep the host as it is, set rebuild to ${known.rebuild}`,
+    ),
+  );
+  return isDone ? 0 : FOUND_PROBLEM;
+}
+
+/** Changes a host in the file that lists it, and shows what `up` would do. */
+async function edit(
+  stack: string,
+  host: HostConfig,
+  changes: readonly Change[],
+  advises = true,
+): Promise<number> {
+  const edits = changes.map(([option, value]) => {
+    const { after, before, file } = planHostEdit(stack, host.name, option, value);
+    writeProjectFile(file, after);
+    return { before, file };
+  });
+  const { before, file } = edits[0]!;
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
-  console.log(createTwoFilesPatch("before", file, before, after, "", "", options));
-  writeProjectFile(file, after);
+  console.log(createTwoFilesPatch("before", file, before, projectText(file), "", "", options));
   const status = await preview(stack, {}).catch((error: unknown) => {
     writeProjectFile(file, before);
     throw error;
   });
-  console.log(forThisStack(`To apply this: ./cloud up -s ${stack}`));
+  if (advises) console.log(forThisStack(`To apply this: ./cloud up -s ${stack}`));
   return status;
 }

@@ -50,6 +50,7 @@ export async function run(
     // It is the project's only stack, so plain pulumi may as well have it selected.
     pulumi(["stack", "init", fullName, ...provider], "", { folder });
     createSeed(fullName, { folder });
+    if (found?.bmcPassword) storeBmcPassword(fullName, folder, found.bmcPassword);
   } catch (error) {
     for (const each of made) fs.rmSync(each, { recursive: true, force: true });
     if (!(error as Error).message.includes("already exists")) throw error;
@@ -61,9 +62,12 @@ export async function run(
   ignoreInGit();
   console.log(`wrote ${[...files.map(([file]) => file), ".gitignore"].join(", ")}\n`);
   if (found) console.log(found.report);
-  console.log(
-    nextSteps(site, fullName, secretsProvider === undefined, found !== undefined).join("\n"),
-  );
+  console.log(nextSteps(site, fullName, secretsProvider === undefined, found).join("\n"));
+}
+
+function storeBmcPassword(stack: string, folder: string, password: string): void {
+  const option = `${NAMESPACE}:secrets.pacemaker-bmc`;
+  pulumi(["config", "set", "--stack", stack, "--secret", "--path", option], password, { folder });
 }
 
 function checkNames({ name, stack }: Site): void {
@@ -105,13 +109,14 @@ function nextSteps(
   { backend, keystoneOnly, stack }: Site,
   fullName: string,
   hasPassphrase: boolean,
-  isFound: boolean,
+  found: { readonly bmcPassword?: string } | undefined,
 ): string[] {
+  const [isFound, isEmpty] = [found !== undefined, found?.bmcPassword !== undefined];
   const guide = (page: string): string => path.relative(".", path.join(PACKAGE, "docs", page));
   const first = {
     lab: "To build the lab, run as root:",
     libvirt: `Prepare the hypervisor as ${guide("libvirt.md")} says. Then run:`,
-    inventory: `${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide("bare-metal.md")} says. Then run:`,
+    inventory: `${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide(isEmpty ? "install.md" : "bare-metal.md")} says. Then run:`,
   }[backend];
   const file = process.env.PULUMI_CONFIG_PASSPHRASE_FILE;
   return [
@@ -119,7 +124,8 @@ function nextSteps(
     "",
     first,
     ...(fullName === "dev" ? [] : [`  export STACK=${fullName}`]),
-    ...(isFound
+    ...(isEmpty ? ["  ./cloud config check", "  ./cloud host install --all"] : []),
+    ...(isFound && !isEmpty
       ? [
           "  ./cloud config set secrets.pacemaker-bmc --secret    # the BMCs' password",
           "  ./cloud precheck --public-key    # add it to authorized_keys on each host",

@@ -78,7 +78,7 @@ function stackNotices({ backend, backup, hosts, monitoring }: Cloud): Notice[] {
   ];
   return [
     ...hosts
-      .filter(({ state }) => state !== "active")
+      .filter(({ retired, state }) => state === "absent" || (state === "drained" && !retired))
       .map(({ name, state }) =>
         attention("state", `${state}. Fix: ./cloud host activate NAME`, name),
       ),

@@ -46,11 +46,16 @@ export function planEdit(stack: string, option: Path, value: unknown): Edit {
 }
 
 /** The same for an option of a host, by its short name. */
-export function planHostEdit(stack: string, host: string, option: string, value: unknown): Edit {
+export function planHostEdit(
+  stack: string,
+  host: string,
+  option: Path | string,
+  value: unknown,
+): Edit {
   const hosts = stackSource(stack).raw.hosts as readonly { name: string }[];
   const index = hosts.findIndex(({ name }) => shortName(name) === host);
   if (index < 0) throw new Error(`found no host ${host} to change`);
-  return planEdit(stack, ["hosts", index, option], value);
+  return planEdit(stack, ["hosts", index, ...[option].flat()], value);
 }
 
 function belongsInInventory([block, name = "file"]: Path): boolean {

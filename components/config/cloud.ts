@@ -4,6 +4,7 @@ import type { Catalogue } from "./catalogue";
 import type { Fix, Lock } from "./release";
 import type { ConfigSchema, networkNames, roles, secretOptions, Settings } from "./schema";
 import type { Former } from "./former";
+import type { Interfaces } from "./install";
 import type { Layout, PhysicalNetwork } from "./layout";
 import type { UpdateRecord } from "./update-record";
 
@@ -20,6 +21,7 @@ export interface Network {
   readonly mtu: number;
   readonly vlan?: number;
   readonly gateway?: string;
+  readonly routes?: readonly { readonly to: string; readonly via: string }[];
 }
 
 /** A host's BMC, which fencing speaks to. */
@@ -68,6 +70,8 @@ export interface HostConfig {
   readonly id: number;
   /** In the order of `roles`. */
   readonly roles: readonly Role[];
+  /** The roles that it gives up. Compute and storage stay in `roles`, because their steps empty the host. */
+  readonly retired?: readonly Role[];
   /** What the host shares its fate with; the host's own name where none was given. */
   readonly failureDomain: string;
   /** Undefined in Nova's default zone. */
@@ -88,6 +92,11 @@ export interface HostConfig {
   readonly bmc?: Bmc;
   /** Those that are named; a backend that makes hosts names its own. */
   readonly ports: Readonly<Partial<Record<PortName, NicConfig>>>;
+  /** Networks that it has an interface of its own for, although no role needs one. */
+  readonly otherNetworks?: readonly NetworkName[];
+  /** Its own and the common ones. */
+  readonly interfaces?: Interfaces;
+  readonly install?: DeepReadonly<NonNullable<Settings["hosts"][number]["install"]>>;
   /** Its interface for each physical network that it has. */
   readonly providerPorts: Readonly<Record<string, string>>;
   /** Whole disks for the store. None: a file, or what the backend makes. */
@@ -159,6 +168,8 @@ export interface Configuration extends DeepReadonly<PlainOptions> {
     /** A host that all others are reached through. */
     readonly bastion?: SshAccess;
     readonly confinesGuests: boolean;
+    readonly nameservers?: readonly string[];
+    readonly install?: DeepReadonly<NonNullable<Settings["inventory"]["install"]>>;
   };
   readonly libvirt: DeepReadonly<Omit<Settings["libvirt"], "hypervisors">> & {
     readonly hypervisors: readonly Hypervisor[];

@@ -8,7 +8,16 @@ import { EXTERNAL, ownNetworks, physicalNetworksOn, portsNeeded, type Shape } fr
 /** The rules for existing servers. */
 
 /** Host options that say what is there already. */
-const OF_MACHINES = ["ssh", "bmc", "nics", "providerPorts", "disks", "osds"] as const;
+const OF_MACHINES = [
+  "ssh",
+  "bmc",
+  "nics",
+  "interfaces",
+  "install",
+  "providerPorts",
+  "disks",
+  "osds",
+] as const;
 
 export function checkInventory(candidate: Candidate, report: Report, warn: Report): void {
   const { settings, hosts } = candidate;
@@ -89,11 +98,11 @@ function refuseMachines({ settings, hosts }: Candidate, backend: string, report:
 }
 
 function checkReach(
-  { index, ssh, bmc, roles }: PlacedHost,
+  { index, install, ssh, bmc, roles }: PlacedHost,
   needsBmc: boolean,
   report: Report,
 ): void {
-  if (ssh?.hostKey === undefined) {
+  if (ssh?.hostKey === undefined && !install) {
     report(
       `hosts[${index}].ssh.hostKey`,
       "is missing, so the host can't be identified",
@@ -187,13 +196,13 @@ function checkPorts(
 
 /** A port may have the host's address, if it is a Linux bridge. Only the precheck sees that. */
 function checkProviderPorts(
-  { index, providerPorts = {}, roles }: PlacedHost,
+  { index, providerPorts = {}, retired = [], roles }: PlacedHost,
   shape: Shape,
   external: string | undefined,
   told: Set<string>,
   report: Report,
 ): void {
-  const own = physicalNetworksOn(shape, roles);
+  const own = physicalNetworksOn(shape, [...roles, ...retired]);
   for (const name of Object.keys(providerPorts)) {
     if (name === EXTERNAL || !own.some((each) => each.name === name))
       report(

@@ -41,10 +41,14 @@ import {
   createdPort,
   EXTERNAL,
   hasCompute,
+  ownNetworks,
   physicalNetworksOn,
+  portsNeeded,
   type Shape,
   shapeOf,
 } from "./layout";
+import { mergedInterfaces } from "./install";
+import { builtRoles, withoutRetired } from "./retired";
 import { withAuthority } from "./login";
 import { parseRecord } from "./update-record";
 
@@ -136,7 +140,9 @@ function soundParts(
   const list: unknown[] = Array.isArray(given.hosts) ? given.hosts : [];
   const hosts = list.flatMap((item, index) => {
     const host = soundValue(hostSchema, item) as HostSettings | undefined;
-    return host === undefined ? [] : [{ ...host, name: shortName(host.name), index }];
+    return host === undefined
+      ? []
+      : [{ ...withoutRetired(host), name: shortName(host.name), index }];
   });
   const marks = list.map((item, index) => {
     const host = isMap(item) ? item : {};
@@ -178,11 +184,12 @@ function soundValue(schema: z.ZodType, value: unknown): unknown {
 }
 
 function complete(
-  settings: Settings,
+  given: Settings,
   former: Former,
   texts: Readonly<Record<string, string>>,
   names: Names,
 ): Configuration {
+  const settings = { ...given, hosts: given.hosts.map(withoutRetired) };
   const shape = shapeOf(settings, settings.hosts)!;
   const { layout, physicalNetworks } = shape;
   const networks = byNetwork((name) =>
@@ -224,6 +231,8 @@ function complete(
     inventory: {
       ...(inventory.ssh.bastion ? { bastion: inventory.ssh.bastion } : {}),
       confinesGuests: inventory.confinesGuests,
+      ...(inventory.nameservers && { nameservers: inventory.nameservers }),
+      ...(inventory.install && { install: inventory.install }),
     },
     libvirt: libvirtOptions(settings, bases),
     ceph: {
@@ -282,13 +291,14 @@ function defaultReserve({ backend, libvirt }: Settings): number {
 type NetworkSettings = Settings["networks"]["management"];
 
 function network(own: NetworkSettings | undefined, serving: NetworkSettings): Network {
-  const { cidr, mtu, vlan, gateway } = { ...serving, ...own };
+  const { cidr, mtu, vlan, gateway, routes } = { ...serving, ...own };
   return {
     cidr,
     prefix: parseCidr(cidr)!.prefix,
     mtu,
     ...(vlan === undefined ? {} : { vlan }),
     ...(gateway === undefined ? {} : { gateway }),
+    ...(routes && { routes: routes.map(({ to, via = gateway! }) => ({ to, via })) }),
   };
 }
 
@@ -306,6 +316,10 @@ function hostConfig(
   const name = shortName(host.name);
   // A host's own interface goes before the common one.
   const ports = { ...settings.inventory.nics, ...host.nics } as HostConfig["ports"];
+  const interfaces = mergedInterfaces(settings.inventory.interfaces, host.interfaces);
+  const otherNetworks = ownNetworks(shape).filter(
+    (each) => host.nics?.[each] && !portsNeeded(shape, builtRoles(host)).includes(each),
+  );
   const providerPorts = physicalNetworksOn(shape, host.roles).map((each): [string, string] => {
     const named =
       each.name === EXTERNAL
@@ -318,6 +332,7 @@ function hostConfig(
     ...(name === host.name ? {} : { fullName: host.name }),
     id: host.id,
     roles: roles.filter((role) => host.roles.includes(role)),
+    ...(host.retired && { retired: roles.filter((role) => host.retired!.includes(role)) }),
     failureDomain: host.failureDomain ?? name,
     ...((host.availabilityZone ?? DEFAULT_ZONE) === DEFAULT_ZONE
       ? {}
@@ -336,6 +351,9 @@ function hostConfig(
     },
     ...(bmc ? { bmc } : {}),
     ports,
+    ...(otherNetworks.length > 0 && { otherNetworks }),
+    ...(Object.keys(interfaces).length > 0 && { interfaces }),
+    ...(host.install && { install: host.install }),
     providerPorts: Object.fromEntries(providerPorts),
     disks: [...(host.disks ?? []), ...(host.osds ?? []).map(({ disk }) => disk)],
     ...(host.osds ? { osds: host.osds } : {}),

@@ -184,3 +184,28 @@ export const hostKey = text(
 /** A URL of one of these schemes, such as `https?`, without a password. */
 export const urlWith = (schemes: string, what: string, fix: string): z.ZodString =>
   text(new RegExp(String.raw`^(?:${schemes}):/{2}[^\s/@$]+(?:/[^\s$]*)?$`), what, fix);
+
+export const stableDisk = text(
+  /^\/dev\/(?!(?:[shv]d[a-z]+|xvd[a-z]+|nvme\d+n|mmcblk\d|dm-\d)[0-9p]*$)[A-Za-z0-9_.:+/-]+$/,
+  "is not a stable path of a disk",
+  "set one that stays the same after a reboot, such as /dev/disk/by-id/nvme-eui.0025385b01404e5a",
+);
+
+export const macAddress = text(
+  /^[0-9a-fA-F]{2}(?:[:.-]?[0-9a-fA-F]{2}){5}$/,
+  "is not a MAC address",
+  "write six pairs of hexadecimal digits with colons, as `ip link` shows them",
+).overwrite((mac) => mac.toLowerCase().replace(/(\w\w)\W?(?!$)/g, "$1:"));
+
+export const bondPorts = z
+  .array(interfaceName)
+  .min(2)
+  .refine((ports) => new Set(ports).size === ports.length, {
+    error: "the bond lists a port twice; list each port once",
+  });
+
+export const aptSource = text(
+  /^deb +(?:\[[^\]\n]*\] +)?https?:\/\/[^\s@]+(?: +\S+)+$/,
+  "is not a line of apt's sources.list without a password",
+  "write one such as deb http://mirror.example.org/debian trixie main",
+);

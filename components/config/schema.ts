@@ -8,6 +8,10 @@ import { controllerSize } from "./controller-size";
 import {
   address,
   addressOrName,
+  aptSource,
+  bondPorts,
+  macAddress,
+  stableDisk,
   dnsName,
   flag,
   groupName,
@@ -20,6 +24,7 @@ import {
   pemFile,
   plainName,
 } from "./primitives";
+import { commonInstall, commonInterfaces, hostInstall, hostInterfaces, routes } from "./install";
 import { withPrefix } from "./network";
 import { DEBIANS_RELEASE, NEWEST_RELEASE, releaseName, RELEASES } from "./release";
 import { acme, security } from "./security";
@@ -81,12 +86,13 @@ const network = z
     ),
     vlan: integer(1, 4094)
       .describe(
-        "VLAN id that the precheck expects on the hosts' interfaces. It configures nothing.",
+        "VLAN id that the precheck expects on the hosts' interfaces. An interface's name, such as bond0.110, makes it a VLAN.",
       )
       .optional(),
     gateway: address
       .describe("The network's router, if it has one. No host can have this address.")
       .optional(),
+    routes: routes.optional(),
   })
   .meta({ examples: [{ cidr: "10.77.0.0/24" }] });
 
@@ -122,43 +128,25 @@ function each<Name extends string, T extends z.ZodType>(names: readonly Name[], 
 const nic = z
   .strictObject({
     name: interfaceName,
-    mac: text(
-      /^[0-9a-fA-F]{2}(?:[:.-]?[0-9a-fA-F]{2}){5}$/,
-      "is not a MAC address",
-      "write six pairs of hexadecimal digits with colons, as `ip link` shows them",
-    )
-      .overwrite((mac) => mac.toLowerCase().replace(/(\w\w)\W?(?!$)/g, "$1:"))
+    mac: macAddress
       .meta({
         description:
           "Its MAC address. The precheck uses it to confirm that this is the right server.",
         examples: ["52:54:00:12:34:56"],
       })
       .optional(),
-    bond: z
-      .array(interfaceName)
-      .min(2)
-      .refine((ports) => new Set(ports).size === ports.length, {
-        error: "the bond lists a port twice; list each port once",
-      })
+    bond: bondPorts
       .meta({
         description: "Ports of its bond, if it has one. The precheck tests their links.",
         examples: [["eno1", "eno2"]],
       })
       .optional(),
   })
-  .describe(
-    "An interface that the host's operating system configures. The deployment does not change it.",
-  );
+  .describe("An interface of the host. `up` does not change it.");
 
 const commonNic = nic.omit({ mac: true }).describe("An interface that has this name on all hosts.");
 
 const failureDomain = label("failure domain").max(63).toLowerCase();
-
-const stableDisk = text(
-  /^\/dev\/(?!(?:[shv]d[a-z]+|xvd[a-z]+|nvme\d+n|mmcblk\d|dm-\d)[0-9p]*$)[A-Za-z0-9_.:+/-]+$/,
-  "is not a stable path of a disk",
-  "set one that stays the same after a reboot, such as /dev/disk/by-id/nvme-eui.0025385b01404e5a",
-);
 
 const osd = z.strictObject({
   disk: stableDisk.meta({
@@ -198,6 +186,12 @@ const host = z.strictObject({
       description: "What the host is for; a host can have several roles.",
       examples: [["controller"]],
     }),
+  retired: z
+    .array(z.enum(roles))
+    .describe(
+      "Those of its roles that it gives up, as `./cloud host retire` sets them. `up` moves their work and data to other hosts. Default none.",
+    )
+    .optional(),
   failureDomain: failureDomain
     .describe(
       "Hosts that can fail together have the same one: a rack, a room, a power feed. Default: the host alone.",
@@ -266,6 +260,8 @@ const host = z.strictObject({
   nics: each(portNames, nic)
     .describe("Its interfaces, where they are not those of inventory.nics. For backend inventory.")
     .optional(),
+  interfaces: hostInterfaces.optional(),
+  install: hostInstall.optional(),
   providerPorts: z
     .record(z.string(), interfaceName)
     .meta({
@@ -345,6 +341,13 @@ const inventory = z
     nics: each(portNames, commonNic)
       .describe("Interfaces that have the same name on all hosts.")
       .prefault({}),
+    interfaces: commonInterfaces.optional(),
+    nameservers: z
+      .array(address)
+      .max(3)
+      .describe("Name servers of the hosts, for `host install` and `host network`. Default none.")
+      .optional(),
+    install: commonInstall.optional(),
     confinesGuests: flag(true).describe(
       "Whether libvirt can isolate servers (VMs) with cgroups and namespaces. Default true. Set false if the hosts are containers.",
     ),
@@ -453,13 +456,7 @@ const libvirt = z
       "GiB of a storage host's Ceph disk, thin-provisioned. Default 50.",
     ),
     aptSources: z
-      .array(
-        text(
-          /^deb +(?:\[[^\]\n]*\] +)?https?:\/\/[^\s@]+(?: +\S+)+$/,
-          "is not a line of apt's sources.list without a password",
-          "write one such as deb http://mirror.example.org/debian trixie main",
-        ),
-      )
+      .array(aptSource)
       .meta({
         description: "Package sources of new and replaced hosts, instead of those in the image.",
         examples: [["deb http://mirror.example.org/debian trixie main"]],

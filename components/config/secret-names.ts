@@ -108,3 +108,8 @@ export function bmcSecret(
 export function isGiven(name: string): boolean {
   return name === "pacemaker-bmc" || name.startsWith("bmc-");
 }
+
+/** ipmitool reads it from a file, and IPMI 2.0 knows 20 bytes. */
+export function isBmcPassword(text: string): boolean {
+  return /^[\x21-\x7e]{12,20}$/.test(text);
+}

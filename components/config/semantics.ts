@@ -4,6 +4,7 @@ import { chooseAmong, type Mistake } from "./errors";
 import { checkSite } from "./extensions";
 import { checkFencing } from "./fencing";
 import { checkImages } from "./images";
+import { checkInstall } from "./install-rules";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkOperations } from "./operations";
@@ -12,7 +13,14 @@ import { minimumSeedLength, networkNames } from "./schema";
 import { checkSecurity, checkTexts } from "./security-rules";
 import { checkPlacement, isRemovable } from "./storage";
 import { checkTls } from "./tls";
-import { findSecret, isGiven, OTHER, overridableNames, rotatableNames } from "./secret-names";
+import {
+  findSecret,
+  isBmcPassword,
+  isGiven,
+  OTHER,
+  overridableNames,
+  rotatableNames,
+} from "./secret-names";
 import { FORMER, withSuccessors } from "./former";
 import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
@@ -39,6 +47,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkDrained(candidate, report);
   checkAbsent(candidate, report);
   checkInventory(candidate, report, warn);
+  checkInstall(candidate, report);
   checkLibvirt(candidate, report);
   checkFencing(candidate, report);
   checkStore(candidate, report);
@@ -410,8 +419,7 @@ function checkSecrets({ catalogue, settings, marks, allHosts }: Candidate, repor
         chooseAmong(name, [...overridableNames(catalogue, names), ...given]),
       );
     } else if (settings.backend === "inventory" && isGiven(name)) {
-      // ipmitool reads it from a file, and IPMI 2.0 knows 20 bytes.
-      if (!/^[\x21-\x7e]{12,20}$/.test(value)) {
+      if (!isBmcPassword(value)) {
         report(
           `secrets.${name}`,
           "the value is not a valid IPMI password",

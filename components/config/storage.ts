@@ -8,7 +8,7 @@ export function checkPlacement(
   const all = hosts.filter(({ roles }) => roles.includes("storage"));
   // Other rules report too few hosts, and a drained host with other roles.
   if (!ceph || !allHosts || all.length < ceph.replicas) return;
-  const drained = all.filter(isLeaving);
+  const drained = all.filter(leavesCeph);
   const left = all.filter((host) => !drained.includes(host));
   const active = left.filter(({ state }) => state !== "absent").length;
   // With fewer than three hosts, one monitor would be left.
@@ -16,9 +16,11 @@ export function checkPlacement(
   const racks = new Set(left.map(({ failureDomain, name }) => failureDomain ?? name));
   if (drained[0] && (left.length < least || 2 * active <= left.length)) {
     report(
-      `hosts[${drained[0].index}].state`,
+      `hosts[${drained[0].index}].${drained[0].retired?.includes("storage") ? "retired" : "state"}`,
       `expected ${least} or more active storage hosts beside the drained ones, got ${active}`,
-      "add a storage host, or set it to active",
+      drained[0].retired?.includes("storage")
+        ? "add a storage host, or let this one keep the role"
+        : "add a storage host, or set it to active",
     );
   } else if (ceph.failureDomain === "rack" && racks.size < ceph.replicas) {
     report(
@@ -34,10 +36,26 @@ export function isRemovable({ roles }: { readonly roles: readonly string[] }): b
   return roles.every((role) => role === "compute" || role === "storage");
 }
 
-/** A drained controller or network host gives up only its servers. */
-export function isLeaving(host: {
+interface Stated {
   readonly roles: readonly string[];
+  readonly retired?: readonly string[] | undefined;
   readonly state?: string;
-}): boolean {
+}
+
+/** A drained controller or network host gives up only its servers. */
+export function isLeaving(host: Stated): boolean {
   return host.state === "drained" && isRemovable(host);
+}
+
+/** Whether Ceph moves its data away. A host that retires only from compute counts as drained, and keeps its data. */
+export function leavesCeph(host: Stated): boolean {
+  const { retired = [] } = host;
+  return retired.includes("storage") || (isLeaving(host) && !retired.includes("compute"));
+}
+
+/** Whether no role has work for it once its steps have run. */
+export function isEmptied(host: Stated): boolean {
+  return host.roles.every((role) =>
+    role === "storage" ? leavesCeph(host) : role === "compute" && host.state === "drained",
+  );
 }

@@ -296,6 +296,15 @@ export interface Service {
   readonly extraPackages?: (target: Installed) => readonly string[];
   /** Its stages after `install`, in the order in which they run. */
   readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
+  /** What it needs when one of its hosts gives up the role. Its units stop there and its files go in any case. */
+  readonly departure?: {
+    /** A script for that host, after the units have stopped. It deletes what would let the host join again with old data. */
+    readonly there?: string;
+    /** A script for a controller that stays. The parameters `host` and `address` name the host that has left. */
+    readonly forget?: string;
+    /** Its units stop before all others, in this order. */
+    readonly first?: readonly string[];
+  };
   /** Its step after it was removed. Default: its units stop. */
   readonly removal?: {
     readonly content: (cloud: Cloud, host: Pick<Host, "name">) => StepContent;

@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { HostConfig } from "../config";
 import { EXTERNAL } from "../config/layout";
+import { leavesCeph } from "../config/storage";
 import { hasCompute, type Purposes, service, servicesIn } from "../core/catalogue";
 import type { Context } from "../core/context";
 import { remember } from "../util/once";
@@ -126,7 +127,7 @@ export class Deployment {
         ? new ProviderNetworks(context, this.commandsOf(order.onAll(`${purposes.networks}.start`)))
         : undefined;
     for (const host of hosts) {
-      const drains = host.state === "drained" ? purposes.drains : [];
+      const drains = host.state === "drained" || leavesCeph(host) ? purposes.drains : [];
       const steps = [
         ...order.here(`${purposes.host}.configure`, host),
         ...drains.flatMap((name) => order.here(`${name}.start`, host)),

@@ -2,7 +2,8 @@ import { restoreOf } from "../config/restore";
 import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
 import { cloudHealth } from "./health";
-import { isRemovable, isLeaving } from "../config/storage";
+import { builtRoles, DEPARTING } from "../config/retired";
+import { isEmptied, isRemovable, leavesCeph } from "../config/storage";
 import { onHost, isLost } from "../access/ssh";
 import { nameOf, type ResourceState } from "../core/state";
 import { plural } from "../util/text";
@@ -26,6 +27,13 @@ export interface HostLife {
   readonly rebuilt: readonly HostConfig[];
   /** Those of them that begin with a backup, if any. */
   readonly restored?: readonly HostConfig[];
+  readonly departing: readonly Departure[];
+}
+
+/** A host that gives up the role controller or network in this update. */
+export interface Departure {
+  readonly host: HostConfig;
+  readonly roles: HostConfig["roles"];
 }
 
 /** Roles whose hosts decide by majority, or hold what others need. */
@@ -53,7 +61,7 @@ export function hostLife(
   { backend, backup, ceph, hosts }: Pick<Cloud, "backend" | "backup" | "ceph" | "hosts">,
 ): HostLife {
   // A stack that was never deployed, or not with a program that notes its hosts.
-  if (known.length === 0) return { lines: [], refusals: [], rebuilt: [] };
+  if (known.length === 0) return { lines: [], refusals: [], rebuilt: [], departing: [] };
   const before = new Map(known.map((host) => [host.name, host]));
   const after = new Map(hosts.map((host) => [host.name, host]));
   const isCounted = ({ roles }: Pick<HostConfig, "roles">): boolean =>
@@ -85,13 +93,13 @@ export function hostLife(
       ...(host.roles.includes("compute")
         ? [`its servers (VMs) move to ${others(host, "compute")}`]
         : []),
-      ...(host.roles.includes("storage") && isRemovable(host)
+      ...(host.roles.includes("storage") && leavesCeph(host)
         ? [`Ceph moves its data to ${others(host, "storage")}`]
         : []),
     ];
     lines.push(
       host.state === "drained"
-        ? `${host.name} will be drained: ${moves.join(", ")}, then ${isRemovable(host) ? "its services stop" : "nova-compute stops"}`
+        ? `${host.name} will be drained: ${moves.join(", ")}, then ${isEmptied(host) ? "its services stop" : "nova-compute stops"}`
         : host.state === "absent"
           ? `${host.name} is absent: it is left out until it is back`
           : `${host.name} will be in service again`,
@@ -100,6 +108,10 @@ export function hostLife(
   for (const host of hosts) {
     const former = before.get(host.name);
     if (!former?.roles.includes("storage")) continue;
+    if (leavesCeph(host) && !leavesCeph(former) && former.state === host.state)
+      lines.push(
+        `${host.name} gives up the role storage: Ceph moves its data to ${others(host, "storage")}`,
+      );
     const rack = rackOf({ ceph }, host);
     if (rack !== former.rack)
       lines.push(
@@ -126,14 +138,18 @@ export function hostLife(
       );
   }
   for (const host of hosts) {
-    const former = before.get(host.name)?.roles ?? host.roles;
-    const less = former.filter((role) => !host.roles.includes(role));
-    const more = host.roles.filter((role) => !former.includes(role));
+    const former = before.get(host.name) ?? host;
+    // A new system has nothing left of a retired role.
+    const gone = rebuilt.includes(host) ? (former.retired ?? []) : [];
+    const less = builtRoles(former).filter(
+      (role) => ![...builtRoles(host), ...gone].includes(role),
+    );
+    const more = host.roles.filter((role) => !former.roles.includes(role));
     if (less.length > 0)
       refusals.push(
-        `hosts: ${host.name} can't lose the role ${less.join(", ")}: its services would keep running there. Fix: add the role again`,
+        `hosts: ${host.name} can't lose the role ${less.join(", ")} this way: its services would stay there. Fix: add the role again, and run \`./cloud host retire ${host.name} ${less.join(" ")}\``,
       );
-    if (more.length > 0 && backend === "lab")
+    if (backend === "lab" && more.some((role) => !builtRoles(former).includes(role)))
       refusals.push(
         `hosts: ${host.name} can't get the role ${more.join(", ")}, because the image of a lab's host depends on its roles. Fix: add a new host`,
       );
@@ -143,7 +159,7 @@ export function hostLife(
       );
   }
   for (const host of removed) {
-    if (isLeaving(host)) {
+    if (isEmptied(host)) {
       lines.push(`${host.name} is removed`);
       continue;
     }
@@ -157,13 +173,25 @@ export function hostLife(
     const roles = host.roles.join(", ");
     const lost = host.roles.includes("compute") ? "servers (VMs)" : "copies of data";
     refusals.push(
-      isRemovable(host)
+      isRemovable(host) && !host.retired
         ? `hosts: ${host.name} can't be removed before it is drained: its ${lost} would be lost. Fix: put it back, run \`./cloud host drain ${host.name}\` and \`./cloud up\`, then remove it. If it is dead, set state: absent instead of draining it`
-        : host.roles.includes("controller")
-          ? `hosts: ${host.name} (${roles}) can't be removed: the others need it for their majority or for copies of data. Fix: put it back. If it is lost, run \`./cloud host replace ${host.name}\``
-          : `hosts: ${host.name} (${roles}) can't be removed: no other host takes over its gateways yet. Fix: put it back`,
+        : `hosts: ${host.name} (${roles}) can't be removed before other hosts have its work. Fix: put it back, run \`./cloud host retire ${host.name}\` and \`./cloud up\`, then remove it`,
     );
   }
+  const departing = hosts.flatMap((host) => {
+    const had = before.get(host.name)?.roles ?? [];
+    const roles = had.filter((role) => DEPARTING.includes(role) && host.retired?.includes(role));
+    return roles.length > 0 ? { host, roles } : [];
+  });
+  for (const { host, roles } of departing) {
+    const moves = roles.map((role) =>
+      role === "controller"
+        ? `it leaves the clusters of ${others(host, role)}, and its copy of the databases is deleted`
+        : `its routers and floating IPs move to ${others(host, role) || "no host"}`,
+    );
+    lines.push(`${host.name} gives up the role ${roles.join(", ")}: ${moves.join("; ")}`);
+  }
+  refusals.push(...departureRefusals(known, hosts, departing, rebuilt));
   const restore = restoreOf({ backup, hosts });
   const restored = rebuilt.filter(({ roles }) => restore && roles.includes("controller"));
   for (const { name } of restored)
@@ -206,7 +234,7 @@ export function hostLife(
       );
   }
   // No majority is left that could be lost.
-  if (restored.length > 0) return { lines, refusals, rebuilt, restored };
+  if (restored.length > 0) return { lines, refusals, rebuilt, restored, departing };
   const changing = [...rebuilt, ...added].filter(isCounted).map(({ name }) => name);
   // Storage hosts keep their data, so several may be reinstalled: storage-life.ts asks Ceph.
   const controllers = rebuilt.filter(({ roles }) => roles.includes("controller"));
@@ -221,7 +249,34 @@ export function hostLife(
     refusals.push(
       `${gateways.map(({ name }) => name).join(" and ")} are all hosts with the role network: no server (VM) could be reached from outside. Fix: do one, wait until \`./cloud status\` is healthy, then the next`,
     );
-  return { lines, refusals, rebuilt };
+  return { lines, refusals, rebuilt, departing };
+}
+
+/** The controllers that stay have to be a majority of the former ones, without help from one that is new. */
+function departureRefusals(
+  known: readonly KnownHost[],
+  hosts: readonly HostConfig[],
+  departing: readonly Departure[],
+  rebuilt: readonly HostConfig[],
+): string[] {
+  const leaving = departing.filter(({ roles }) => roles.includes("controller"));
+  if (leaving.length === 0) return [];
+  const names = leaving.map(({ host }) => host.name).join(" and ");
+  const former = known.filter(({ roles }) => roles.includes("controller"));
+  const planned = hosts.filter(({ roles }) => roles.includes("controller"));
+  const joining = planned.filter(
+    (host) => rebuilt.includes(host) || !former.some(({ name }) => name === host.name),
+  );
+  if (joining.length > 0)
+    return [
+      `${names} can't retire while ${joining.map(({ name }) => name).join(" and ")} joins the controllers. Fix: let it join in one \`up\`, and retire in the next`,
+    ];
+  const left = planned.filter(({ state }) => state !== "absent").length;
+  return 2 * left > former.length
+    ? []
+    : [
+        `without ${names}, ${left} of ${former.length} controllers would run, which is no majority. Fix: retire fewer in one \`up\`, or bring an absent one back`,
+      ];
 }
 
 function spare(left: number, all: number): string {

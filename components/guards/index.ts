@@ -27,6 +27,7 @@ import { usesTls } from "../core/tls-stages";
 import { Batches } from "./batches";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
+import { depart, departureObjections } from "./departures";
 import { firstServers } from "./first-server";
 import { healthWithin, problems } from "./health";
 import { healthTable } from "./health-table";
@@ -59,6 +60,7 @@ export class Guards {
   readonly batches: Batches;
   private readonly known: readonly KnownHost[];
   private readonly life: HostLife;
+  private planned: readonly StepDocument[] = [];
   private readonly skipped = skipped();
   private readonly healthySeconds = healthySeconds();
 
@@ -106,6 +108,7 @@ export class Guards {
 
   /** Names the batches, and judges the planned steps by the rules. It connects to no host. */
   checkPlan(documents: readonly StepDocument[]): void {
+    this.planned = documents;
     if (this.batches.line) void pulumi.log.info(this.batches.line);
     if (!this.runs("policies")) return;
     const { backend, hosts, stack } = this.cloud;
@@ -140,6 +143,7 @@ export class Guards {
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
     await this.checkQuorum(outputs);
     await this.checkUpgrade(outputs);
+    await this.retire(outputs);
     await this.repair(outputs);
     if (this.runs("updates")) await this.update(outputs);
     // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
@@ -251,6 +255,15 @@ export class Guards {
       ...dead.map((host) => removalObjections(cloud, host, () => this.login(outputs, "internal"))),
     ].map((each) => each.catch((error: unknown) => [(error as Error).message]));
     refuse((await Promise.all(asked)).flat());
+  }
+
+  private async retire(outputs: Outputs): Promise<void> {
+    const { cloud, life, planned, state } = this;
+    if (life.departing.length === 0) return;
+    needCredentials(cloud, outputs);
+    refuse(await departureObjections(cloud, life.departing));
+    status(`${PHASE}retire`);
+    await depart(cloud, life.departing, state, planned, status);
   }
 
   private async checkRestore(restored: readonly HostConfig[]): Promise<void> {

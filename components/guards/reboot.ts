@@ -9,14 +9,18 @@ import { type Login, NovaHost, type Say } from "./nova-host";
 /** Reboot hosts one at a time, without an outage: servers move away first, and the next host waits until all is healthy. */
 
 /** A big server tests its memory for minutes. */
-const BOOT_SECONDS = 1200;
+export const BOOT_SECONDS = 1200;
 
-/** @throws Error before anything is touched, if the cloud is not healthy. */
+/**
+ * @param restart Reboots the host in another way, and ends when it is back.
+ * @throws Error before anything is touched, if the cloud is not healthy.
+ */
 export async function reboot(
   cloud: Cloud,
   hosts: readonly HostConfig[],
   login: Login,
   say: Say,
+  restart?: () => Promise<void>,
 ): Promise<void> {
   // An interrupted run must enable its compute host again, too.
   const interrupted = new Promise<never>((_, reject) => {
@@ -36,7 +40,7 @@ export async function reboot(
     const nova =
       isCompute && !serversStop ? await NovaHost.find(cloud, host.name, login) : undefined;
     try {
-      await unlessInterrupted(rebootHost(cloud, host, nova, say));
+      await unlessInterrupted(rebootHost(cloud, host, nova, say, restart));
     } finally {
       await nova?.update({ status: "enabled" });
     }
@@ -62,8 +66,10 @@ export async function rebootHost(
   host: HostConfig,
   nova: NovaHost | undefined,
   say: Say,
+  restart?: () => Promise<void>,
 ): Promise<void> {
   await nova?.empty(say);
+  if (restart) return restart();
   const before = await bootId(cloud, host);
   say(`${host.name} reboots`);
   // The connection may end before the answer.
@@ -96,6 +102,6 @@ function run({ stack }: Cloud, host: HostConfig, command: string): Promise<strin
 }
 
 /** The first process's start: containers share the kernel's boot id. */
-function bootId(cloud: Cloud, host: HostConfig): Promise<string> {
+export function bootId(cloud: Cloud, host: HostConfig): Promise<string> {
   return run(cloud, host, "stat -c %Y /proc/1 && cat /proc/sys/kernel/random/boot_id");
 }

@@ -5,6 +5,7 @@ import type { BackendArgs, Host } from "../core/host";
 import { Inventory } from "./inventory";
 import { Lab } from "./lab";
 import { Libvirt } from "./libvirt";
+import { builtRoles } from "../config/retired";
 import { isOnlyController } from "../config/availability";
 
 /** The hosts of a cloud, from its backend. No other code depends on which one it is. */
@@ -14,10 +15,18 @@ export function hosts(
   options: pulumi.ComponentResourceOptions,
   known: BackendArgs["known"] = [],
 ): readonly Host[] {
-  // The only controller would have to fence itself.
-  return ofBackend({ cloud, secrets, known }, options).map(({ fencing, ...host }) =>
-    fencing && !isOnlyController(cloud, host) ? { ...host, fencing } : host,
-  );
+  const machines = ofBackend({ cloud: asBuilt(cloud), secrets, known }, options);
+  return machines.map(({ fencing, ...machine }, i) => {
+    const host = { ...machine, roles: cloud.hosts[i]!.roles };
+    // The only controller would have to fence itself.
+    return fencing && !isOnlyController(cloud, host) ? { ...host, fencing } : host;
+  });
+}
+
+/** A machine keeps its image, size and disks when it gives up a role. */
+function asBuilt(cloud: Cloud): Cloud {
+  if (!cloud.hosts.some(({ retired }) => retired)) return cloud;
+  return { ...cloud, hosts: cloud.hosts.map((host) => ({ ...host, roles: builtRoles(host) })) };
 }
 
 function ofBackend(args: BackendArgs, options: pulumi.ComponentResourceOptions): readonly Host[] {

@@ -28,12 +28,19 @@ export class Inventory extends pulumi.ComponentResource {
   }
 }
 
-function connection({ cloud, secrets }: BackendArgs, { ssh }: HostConfig): Host["connection"] {
+function connection(
+  { cloud, secrets }: BackendArgs,
+  { name, ssh }: HostConfig,
+): Host["connection"] {
   const privateKey = secrets.value("ssh-deployer");
   const { bastion } = cloud.inventory;
   return {
     ...connectionDefaults(cloud),
     ...reached(ssh),
+    // `host install` has given it this one.
+    ...(ssh.hostKey === undefined && {
+      hostKey: pulumi.unsecret(secrets.publicKey(`ssh-host-${name}`)),
+    }),
     privateKey,
     ...(bastion
       ? { proxy: { ...connectionDefaults(cloud), ...reached(bastion), privateKey } }

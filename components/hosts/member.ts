@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Cloud } from "../config";
-import { isRemovable } from "../config/storage";
+import { isEmptied, isRemovable } from "../config/storage";
 import type { Host } from "../core/host";
 import { MEMBER, memberName, type MemberRecord, rackOf } from "./members";
 
@@ -24,16 +24,17 @@ export class Member extends pulumi.ComponentResource {
         ...options,
         // Pulumi deletes dependents first, so the host stays until this is deleted.
         dependsOn: [...ready],
-        protect: host.state === "active" || !isRemovable(host),
+        protect: !isEmptied(host) && !(host.state === "absent" && isRemovable(host)),
       },
     );
     const rack = rackOf(cloud, host);
-    const { availabilityZone, disks, id, roles, rebuild, state } = host;
+    const { availabilityZone, disks, id, roles, rebuild, retired, state } = host;
     this.registerOutputs({
       id,
       roles,
       rebuild,
       state,
+      ...(retired && { retired }),
       ...(availabilityZone ? { availabilityZone } : {}),
       ...(rack ? { rack } : {}),
       ...(cloud.backend === "inventory" && disks.length > 0 ? { disks } : {}),

@@ -18,6 +18,7 @@ export interface MemberRecord {
   /** Its number; a state of an earlier version has none. */
   readonly id?: number;
   readonly roles: Host["roles"];
+  readonly retired?: Host["roles"];
   readonly rebuild: number;
   readonly state: Host["state"];
   /** Its rack in Ceph's CRUSH map. */

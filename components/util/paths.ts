@@ -50,3 +50,9 @@ export function scriptFromProgram(name: string): string {
     .find((folder) => fs.existsSync(folder) && fs.realpathSync(folder) === scripts);
   return path.relative(here, path.join(usual ?? scripts, name));
 }
+
+export function packageVersion(): string {
+  return (
+    JSON.parse(fs.readFileSync(path.join(PACKAGE, "package.json"), "utf8")) as { version: string }
+  ).version;
+}

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn, type SpawnOptionsWithoutStdio } from "node:child_process";
 import { once } from "node:events";
+import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { ROOT } from "./paths";
@@ -15,7 +16,7 @@ export interface Outcome {
 }
 
 export interface CollectOptions extends SpawnOptionsWithoutStdio {
-  readonly input?: Buffer | string;
+  readonly input?: Buffer | Readable | string;
   readonly onStart?: ((child: ChildProcess) => void) | undefined;
   /** Gets what it prints on either stream, as it comes. */
   readonly onOutput?: ((data: Buffer) => void) | undefined;
@@ -66,7 +67,9 @@ export async function collect(
   let firstOutput = 0;
   child.stdout.once("data", () => (firstOutput = Date.now() / 1000));
   // It may end before it has read everything.
-  child.stdin.on("error", () => undefined).end(input);
+  child.stdin.on("error", () => undefined);
+  if (input instanceof Readable) input.pipe(child.stdin);
+  else child.stdin.end(input);
   const [stdout, stderr, [status]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

@@ -1,6 +1,9 @@
 import { columns } from "../../../components/util/text";
 import { fingerprint } from "../../../components/guards/precheck/judge";
+import { isBmcPassword } from "../../../components/config/secret-names";
+import { askSecret } from "../../terminal";
 import { Draft } from "./draft";
+import { askBmcs, bmcsAmong, proposeEmpty } from "./empty";
 import { Kolla } from "./kolla";
 import { lookAt } from "./machine";
 import { propose } from "./propose";
@@ -17,7 +20,7 @@ export async function describeSite({
   discover,
   fromKolla,
   sshConfig,
-}: Sources): Promise<{ text: string; report: string }> {
+}: Sources): Promise<{ text: string; report: string; bmcPassword?: string }> {
   if (discover === true && fromKolla === undefined)
     throw new Error(
       "--discover: expected hosts, got none. Fix: name them, such as root@10.20.0.11",
@@ -31,9 +34,12 @@ export async function describeSite({
     discover === true
       ? kolla?.targets
       : discover?.flatMap((each) => each.split(/[\s,]+/)).filter(Boolean);
-  const machines = targets ? await lookAt(targets, sshConfig) : [];
+  const bmcs = targets && !kolla ? await bmcsAmong(targets) : undefined;
+  const bmcPassword = bmcs && (await passwordOfBmcs());
+  const machines = targets && !bmcs ? await lookAt(targets, sshConfig) : [];
   const draft = new Draft();
-  if (targets)
+  if (bmcs) proposeEmpty(draft, await askBmcs(bmcs, bmcPassword!));
+  else if (targets)
     propose(
       draft,
       machines,
@@ -57,5 +63,14 @@ export async function describeSite({
   const report = Object.entries(parts)
     .filter(([, lines]) => lines.length > 0)
     .map(([title, lines]) => `${[title, ...lines].join("\n  ")}\n`);
-  return { text: String(draft), report: report.join("\n") };
+  return { text: String(draft), report: report.join("\n"), ...(bmcPassword && { bmcPassword }) };
+}
+
+/** Fencing will use it too, so it has to be one that the stack accepts. */
+async function passwordOfBmcs(): Promise<string> {
+  const password = await askSecret("Password of the BMCs:");
+  if (isBmcPassword(password)) return password;
+  throw new Error(
+    `expected the BMCs' password on standard input, with 12 to 20 letters, digits and symbols, got ${password.length} characters. Fix: give each BMC an account for this cloud, with such a password`,
+  );
 }

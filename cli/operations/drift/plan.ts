@@ -23,14 +23,17 @@ export interface RepairPlan {
   readonly left: readonly string[];
 }
 
-/** Running a step again can't repair a failed health check. */
+/** Running a step again can't repair a failed health check, and no step writes a host's network. */
 function isMendable({ kind }: Finding): boolean {
-  return kind !== "health" && kind !== "error";
+  return kind !== "health" && kind !== "error" && kind !== "network";
 }
 
 /** Something differs that no waiting will mend. */
 export function isSettled(findings: readonly Finding[]): boolean {
-  return findings.some(isMendable);
+  return (
+    findings.some(isMendable) ||
+    (findings.length > 0 && findings.every(({ kind }) => kind === "network"))
+  );
 }
 
 /**
@@ -102,7 +105,8 @@ function followers(resources: readonly ResourceState[], first: string): [string,
 }
 
 /** A finding in a few words. */
-export function summary({ kind, what, found }: Finding): string {
+export function summary({ host, kind, what, found }: Finding): string {
+  if (kind === "network") return `${what} differs. Fix: ./cloud host network ${host} --apply`;
   if (kind === "state") return `not done: ${found}`;
   if (kind === "health") return found;
   if (kind === "error") return `cannot be checked: ${found}`;

@@ -7,8 +7,8 @@ export interface Finding {
   /** `cloud` for what is in the cloud's API. */
   readonly host: string;
   readonly step: string;
-  /** Besides those of hosts: another answer than the program went on with, or a resource of the cloud's API. */
-  readonly kind: Difference["kind"] | "answer" | "resource";
+  /** Besides those of hosts: another answer than the program went on with, a resource of the cloud's API, or a file of `host network`. */
+  readonly kind: Difference["kind"] | "answer" | "network" | "resource";
   /** A path, a service, a property. */
   readonly what: string;
   readonly found: string;

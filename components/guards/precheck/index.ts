@@ -45,12 +45,19 @@ export function publicKey(cloud: Cloud, secrets: StackSecrets): string {
   return `${plainPublicKey(cloud, secrets, name)} openstack-ha ${stack}`;
 }
 
-function access(cloud: Cloud, { nextSeed, seed, sshPrivateKey, secrets }: StackSecrets): Access {
+/** What logs in to hosts and BMCs before the stack has a state. */
+export function access(cloud: Cloud, given: StackSecrets): Access {
+  const { nextSeed, seed, sshPrivateKey, secrets } = given;
   const derived = plainSecrets(cloud, seed!, nextSeed);
   return {
     // What is set by hand goes before what is derived, as in components/secrets/index.ts.
     privateKey: sshPrivateKey ?? derived.get("ssh-deployer")!,
-    hostKeys: Object.fromEntries(cloud.hosts.map(({ name, ssh }) => [name, ssh.hostKey!])),
+    hostKeys: Object.fromEntries(
+      cloud.hosts.map(({ name, ssh }) => [
+        name,
+        ssh.hostKey ?? plainPublicKey(cloud, given, `ssh-host-${name}`),
+      ]),
+    ),
     passwords: { ...Object.fromEntries(derived), ...secrets },
   };
 }

@@ -765,7 +765,7 @@ function plain(serial: string): string {
 }
 
 /** What makers leave where nothing was written. */
-function isPlaceholder(mark: string): boolean {
+export function isPlaceholder(mark: string): boolean {
   return (
     mark.length < 4 ||
     /^(.)\1*$/.test(mark) ||

@@ -50,14 +50,14 @@ galera_members() {
     sed -n 's/.* value="\([^"]*\)".*/\1/p' | tr ';' '\n' | sort || true
 }
 
-# Galera runs, and the plan adds members.
-galera_grows() {
+# Galera runs, and the plan only adds members, or only removes some.
+galera_members_change() {
   local before=$STEP_DIR/members.before after=$STEP_DIR/members.after
   galera_members "$STEP_DIR/present.xml" >"$before"
   galera_members "$STEP_DIR/candidate.xml" >"$after"
+  [[ -s $before && (-z $(comm -23 "$before" "$after") || -z $(comm -13 "$before" "$after")) ]] || return 1
   # An interrupted run may have left it unmanaged with the new list.
-  [[ -s $before && -z $(comm -23 "$before" "$after") ]] || return 1
-  [[ -n $(comm -13 "$before" "$after") ]] || galera_unmanaged || return 1
+  ! cmp -s "$before" "$after" || galera_unmanaged || return 1
   [[ $(sql "SHOW STATUS LIKE 'wsrep_cluster_status'" 2>/dev/null | cut -f2) == Primary ]]
 }
 
@@ -97,7 +97,7 @@ stop_removed() {
 
 push_candidate() {
   stop_removed
-  if galera_grows; then push_members; else push "$STEP_DIR/present.xml" "$STEP_DIR/candidate.xml"; fi
+  if galera_members_change; then push_members; else push "$STEP_DIR/present.xml" "$STEP_DIR/candidate.xml"; fi
 }
 
 put_section() {
@@ -105,8 +105,17 @@ put_section() {
   candidate --replace --scope "$1" --xml-file "$STEP_DIR/$1.xml"
 }
 
+# A retired controller has left Corosync's list by now.
+forget_retired() {
+  local name
+  for name in $(cibadmin --query --scope nodes | sed -n 's/.*<node .*uname="\([^"]*\)".*/\1/p'); do
+    grep -qx " *name: $name" /etc/corosync/corosync.conf || change "forgot $name" crm_node --force --remove "$name"
+  done
+}
+
 configure_cluster() {
   local option name value section differing=() sections=()
+  forget_retired
   # Read under the lock: another controller may have done it all a moment ago.
   cibadmin --query >"$STEP_DIR/present.xml"
   cp "$STEP_DIR/present.xml" "$STEP_DIR/candidate.xml"

@@ -109,6 +109,8 @@ export const pacemaker: Service = {
     SBD_IMPACT,
   ],
   check,
+  // It moves the VIPs away, and lets Galera leave in order.
+  departure: { first: ["pacemaker.service", "corosync.service"], there: "pacemaker/depart.sh" },
   stages: {
     configure: {
       content: (target) => {

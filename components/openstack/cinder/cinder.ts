@@ -138,6 +138,7 @@ const api = apiService({
 export const cinder: Service = {
   ...api,
   unfinished,
+  departure: { forget: "cinder/forget.sh" },
   when: (cloud) => volumeTypes(cloud).length > 0,
   watched: {
     "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },

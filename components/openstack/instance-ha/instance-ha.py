@@ -17,6 +17,7 @@ A compute host that is also a controller is fenced by Pacemaker instead: see clu
 import concurrent.futures
 import functools
 import json
+import os
 import random
 import subprocess
 import sys
@@ -42,6 +43,7 @@ NOT_FENCED = "openstack-ha: not fenced, may still run"
 NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
 # Nova's power state of a server that is off. It outlasts an evacuation that found no room.
 SHUTDOWN = 4
+NO_FENCING = "/run/openstack-ha/no-fencing"
 
 
 def log(text):
@@ -74,10 +76,18 @@ def fence(host, action):
         return 1
 
 
+def is_being_installed(name: str) -> bool:
+    """`./cloud host install` has the host's power, and renews this file every minute."""
+    try:
+        return time.time() - os.stat(f"{NO_FENCING}/{name}").st_mtime < 300
+    except FileNotFoundError:
+        return False
+
+
 def power(name, host, action, wanted=lambda: True):
     end = time.monotonic() + POWER_SECONDS
     while time.monotonic() < end:
-        if not wanted():
+        if not wanted() or is_being_installed(name):
             return False
         if fence(host, action) == 0 and fence(host, "status") == (0 if action == "on" else 2):
             return True
@@ -329,6 +339,7 @@ class Watch:
             if error := self.rescues.pop(name).exception():
                 log(f"{name}: {type(error).__name__}: {error}")
         dead = [name for name, count in self.looks.items() if (count >= limit or name in diskless) and name not in self.rescues]
+        dead = [name for name in dead if not is_being_installed(name)]
         new = [name for name, count in self.looks.items() if count == 1]
         if not dead and not new and time.monotonic() < self.asked + 10:
             return

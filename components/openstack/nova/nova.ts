@@ -172,6 +172,7 @@ const service = apiService({
 export const nova: Service = {
   ...service,
   unfinished,
+  departure: { forget: "nova/forget.sh" },
   stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
 };
 

@@ -107,6 +107,7 @@ export const ovnChassis: Service = {
     "ovsdb-server.service": { seconds: 60 },
   },
   check,
+  departure: { forget: "ovn-chassis/forget.sh" },
   needs: ["ovn"],
   stages: {
     configure: {

@@ -79,6 +79,7 @@ export const ovn: Service = {
     },
   ],
   check,
+  departure: { there: "ovn/depart.sh", forget: "ovn/forget.sh" },
   stages: {
     configure: { content: ({ cloud, host }) => ({ files: ovnFiles(cloud, host) }) },
     bootstrap: {

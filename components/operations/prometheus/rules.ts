@@ -1,5 +1,5 @@
 import { type Cloud, presentHosts } from "../../config";
-import { isLeaving } from "../../config/storage";
+import { isEmptied, leavesCeph } from "../../config/storage";
 import type { Alert } from "../../core/operations";
 import { hostsRunning } from "../../core/runs-on";
 import type { Service } from "../../core/service";
@@ -39,7 +39,11 @@ export function scrapeConfigs(
   const jobs = services.flatMap((service) => {
     const port = service.operations?.metricsPort;
     if (port === undefined) return [];
-    const hosts = presentHosts(hostsRunning(cloud, service)).filter((host) => !isLeaving(host));
+    const hosts = presentHosts(hostsRunning(cloud, service)).filter(
+      (host) =>
+        !isEmptied(host) &&
+        !(leavesCeph(host) && service.roles.every((role) => role === "storage")),
+    );
     return {
       job_name: `openstack-ha-${service.name}`,
       ...tls,

@@ -2,7 +2,7 @@ import { type Cloud, type HostConfig, hostsWith } from "../../config";
 import type { Check } from "../../core/document";
 import { type IniSections, secret, uuidFor } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
-import { isLeaving } from "../../config/storage";
+import { leavesCeph } from "../../config/storage";
 import { requiresTls } from "../../core/tls-stages";
 import { type Cluster, clusterOf, rbdOptions } from "./cluster";
 
@@ -11,7 +11,7 @@ const MOST_MONITORS = 5;
 
 /** The storage hosts that are to have data. */
 export function storingHosts(hosts: Cloud["hosts"]): readonly HostConfig[] {
-  return hostsWith({ hosts }, "storage").filter((host) => !isLeaving(host));
+  return hostsWith({ hosts }, "storage").filter((host) => !leavesCeph(host));
 }
 
 /** The hosts that have a monitor: an odd number of those with a disk. */

@@ -1,4 +1,4 @@
-import { isLeaving } from "../../config/storage";
+import { leavesCeph } from "../../config/storage";
 import { type Check, withParams } from "../../core/document";
 import type { Service } from "../../core/service";
 import { restoredParam } from "../ceph/restored";
@@ -8,7 +8,7 @@ export const FILE_SYSTEM = "shares";
 export const FILE_POOLS: readonly string[] = ["shares-metadata", "shares-data"];
 
 const check: Check = (_, host) => ({
-  params: { file_system: FILE_SYSTEM, leaves: isLeaving(host) },
+  params: { file_system: FILE_SYSTEM, leaves: leavesCeph(host) },
   verify: "ceph-mds/verify.sh",
 });
 

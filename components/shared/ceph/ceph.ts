@@ -20,7 +20,7 @@ import {
 import { LOOPBACK } from "../../core/ports";
 import { usesTls } from "../../core/tls-stages";
 import { monitors, storingHosts } from "../ceph-client/ceph-client";
-import { isLeaving } from "../../config/storage";
+import { leavesCeph } from "../../config/storage";
 import { capabilities, clusterOf } from "../ceph-client/cluster";
 import { operatorOptions } from "../../core/options";
 import { cephDevices } from "../../config/hosts";
@@ -35,7 +35,7 @@ const check: Check = (cloud, host) => ({
   params: {
     disks: storingHosts(cloud.hosts).reduce((sum, { disks }) => sum + Math.max(1, disks.length), 0),
     monitor: monitors(cloud.hosts).some(({ name }) => name === host.name),
-    state: isLeaving(host) ? "drained" : "active",
+    state: leavesCeph(host) ? "drained" : "active",
   },
   verify: "ceph/verify.sh",
 });
@@ -156,7 +156,7 @@ export const ceph: Service = {
     },
     start: {
       // The data of a drained host may go to one that is new.
-      last: isLeaving,
+      last: leavesCeph,
       reads: ["ceph-client.configure"],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {

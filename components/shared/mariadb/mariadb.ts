@@ -113,6 +113,7 @@ export const mariadb: Service = {
     mariadbd: { seconds: 10, pid_file: "/run/mysqld/mysqld.pid" },
   },
   check,
+  departure: { there: "mariadb/depart.sh" },
   stages: {
     configure: {
       content: ({ cloud, host }) => ({

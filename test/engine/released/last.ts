@@ -39,8 +39,12 @@ const FIXED = [
   "horizon",
   // Notices follow a certificate's lifetime.
   "housekeeping",
+  // It leaves a host alone that is being installed.
+  "instance-ha",
   // Live migration on real servers.
   "nova-compute",
+  // Its fence agents leave a host alone that is being installed. Nothing restarts for them.
+  "pacemaker",
   // It detaches the volumes of deleted servers.
   "unfinished",
 ];
@@ -63,7 +67,9 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 export function fixedSteps(recording: string): string[] {
   // They treat a removed service with more care, and restart nothing.
   const removal = ["pacemaker-bootstrap stdin", "rabbitmq-start stdin"];
-  return [...stepsOf(...FIXED), ...removal, ...(FIXED_IN[recording] ?? [])]
+  // Each gateway sends with a MAC address of its own. Nothing restarts for that.
+  const gateways = "ovn-chassis-start stdin";
+  return [...stepsOf(...FIXED), ...removal, gateways, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }

@@ -1,0 +1,4 @@
+# shellcheck shell=bash
+# pacemaker, depart: this host has no old configuration to join the cluster with.
+
+emptied /var/lib/pacemaker/cib

@@ -1,0 +1,76 @@
+"""What a BMC tells of its server. BMCs leave out much, and so does the answer."""
+
+import re
+from collections.abc import Callable
+from typing import Any
+
+from sushy import exceptions
+
+Json = dict[str, Any]
+
+
+def identity(system: Any) -> Json:
+    page = system.json
+    # Dell's label has the service tag, which it reports as SKU. For other makers, that is the model's number.
+    tag = page.get("SKU") if "Dell" in (page.get("Manufacturer") or "") else None
+    return {
+        "serials": [each.strip() for each in (tag, page.get("SerialNumber"), page.get("UUID")) if each and each.strip()],
+        "model": " ".join(filter(None, (page.get("Manufacturer"), page.get("Model")))),
+        "isOn": page.get("PowerState") != "Off",
+    }
+
+
+def parts(system: Any) -> Json:
+    summary = system.json.get("ProcessorSummary") or {}
+    threads = sum(each.json.get("TotalThreads") or 0 for each in if_offered(lambda: system.processors.get_members()))
+    return {
+        "processors": summary.get("LogicalProcessorCount") or threads,
+        "memoryGiB": round((system.json.get("MemorySummary") or {}).get("TotalSystemMemoryGiB") or 0),
+        "ports": ports(system),
+        "disks": disks(system),
+    }
+
+
+def if_offered(members: Callable[[], Any]) -> list[Any]:
+    try:
+        return list(members())
+    except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError):
+        return []
+
+
+def ports(system: Any) -> list[Json]:
+    found: dict[str, Json] = {}
+    for page in (each.json for each in if_offered(lambda: system.ethernet_interfaces.get_members())):
+        digits = re.sub("[^0-9a-f]", "", (page.get("PermanentMACAddress") or page.get("MACAddress") or "").lower())
+        # Some list the USB link to the BMC itself.
+        if len(digits) == 12 and int(digits, 16) and not re.search("ToManager|USB", f"{page['Id']} {page.get('Name')}"):
+            mac = ":".join(re.findall("..", digits))
+            link = {"LinkUp": True, "LinkDown": False, "NoLink": False}.get(page.get("LinkStatus"))
+            found[mac] = {"mac": mac, "label": page["Id"], "hasLink": link, "megabits": page.get("SpeedMbps") or 0}
+    return list(found.values())
+
+
+def disks(system: Any) -> list[Json]:
+    """As Linux sees them: the volumes of a RAID controller, and the drives that are in none."""
+    pages = []
+    for storage in if_offered(lambda: system.storage.get_members()):
+        volumes = [each.json for each in if_offered(lambda storage=storage: storage.volumes.get_members())]  # type: ignore[misc]
+        arrays = [each for each in volumes if each.get("RAIDType") not in (None, "None") or each.get("VolumeType") not in (None, "RawDevice")]
+        taken = {drive["@odata.id"] for each in arrays for drive in each.get("Links", {}).get("Drives", [])}
+        drives = if_offered(lambda storage=storage: storage.drives)  # type: ignore[misc]
+        pages += arrays + [each.json for each in drives if each.path not in taken]
+    return [
+        {"path": stable_path(page), "bytes": page["CapacityBytes"], "label": page.get("Model") or page.get("Name") or ""}
+        for page in pages
+        if page.get("CapacityBytes")
+    ]
+
+
+def stable_path(page: Json) -> str | None:
+    """The name that udev gives it. A model and a serial number would do too, but BMCs shorten them."""
+    prefixes = {"NAA": "wwn-0x", "EUI": "nvme-eui.", "NGUID": "nvme-eui."}
+    for each in page.get("Identifiers") or []:
+        digits = re.sub("^0x|[:-]", "", (each.get("DurableName") or "").lower())
+        if each.get("DurableNameFormat") in prefixes and re.fullmatch("([0-9a-f]{16}){1,2}", digits) and int(digits, 16):
+            return f"/dev/disk/by-id/{prefixes[each['DurableNameFormat']]}{digits}"
+    return None
