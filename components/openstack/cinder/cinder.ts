@@ -1,3 +1,4 @@
+import { scriptFile } from "../../core/document";
 import { lines, uuidFor, type IniSections } from "../../util/render";
 import type { Service } from "../../core/service";
 import { hasEnvironment, packagedFile } from "../../release/environment";
@@ -15,6 +16,7 @@ import {
   rabbitSection,
   serviceUserSection,
   transportUrl,
+  PYTHON_PATH,
 } from "../oslo";
 
 import { tempest } from "./tempest";
@@ -26,6 +28,7 @@ import { unfinished } from "./unfinished";
 
 export const CINDER_PORT = 8776;
 
+const HOST_MANAGER = `${PYTHON_PATH}/cinder_hosts.py`;
 export const CONVERSION = "/var/lib/cinder/conversion";
 const WITH_CEPH = "/etc/systemd/system/cinder-volume.service.d/ceph.conf";
 
@@ -77,15 +80,20 @@ const api = apiService({
     notice: "a volume that is created or moved at that moment may end in an error",
     apiCallsMayFail: true,
   },
-  files: (cloud) =>
-    cloud.ceph.enabled
-      ? {
-          ...keyringFile(cloud, "cinder", "cinder"),
-          ...boundedFolder(cloud, "cinder-volume", CONVERSION, "cinder"),
-          [WITH_CEPH]: { content: lines("[Service]", startWithCeph(cloud, "volumes")) },
-        }
-      : {},
-  paths: ["/etc/ceph/ceph.client.cinder.keyring", WITH_CEPH, ...boundedPaths("cinder-volume")],
+  files: (cloud) => ({
+    [HOST_MANAGER]: { content: scriptFile("cinder/cinder_hosts.py") },
+    ...(cloud.ceph.enabled && {
+      ...keyringFile(cloud, "cinder", "cinder"),
+      ...boundedFolder(cloud, "cinder-volume", CONVERSION, "cinder"),
+      [WITH_CEPH]: { content: lines("[Service]", startWithCeph(cloud, "volumes")) },
+    }),
+  }),
+  paths: [
+    HOST_MANAGER,
+    "/etc/ceph/ceph.client.cinder.keyring",
+    WITH_CEPH,
+    ...boundedPaths("cinder-volume"),
+  ],
   idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
   directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
   check: (cloud) => ({ backends: cephBackends(cloud) }),
@@ -111,6 +119,7 @@ const api = apiService({
       ...(!hasEnvironment(cloud) && { glance_core_properties: NOT_UPLOADED.join() }),
       host: host.name,
       my_ip: host.addresses.management,
+      scheduler_host_manager: "cinder_hosts.HostManager",
       ...(hasEnvironment(cloud) && {
         rootwrap_config: packagedFile(cloud, "cinder/rootwrap.conf"),
       }),
