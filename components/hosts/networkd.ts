@@ -2,7 +2,7 @@ import type { Cloud, HostConfig, NetworkName, NicConfig } from "../config";
 import { ownNetworks, physicalNetworksOn, portsNeeded } from "../config/layout";
 import { type Link, linksOf, masterOf } from "../config/links";
 import { builtRoles } from "../config/retired";
-import { lines } from "../util/render";
+import { textOf } from "../util/text";
 
 /** A host's network as files of systemd-networkd. `host install` and `host network` write them, and `up` never does. Pure. */
 
@@ -102,7 +102,7 @@ export function networkFiles(cloud: Cloud, host: HostConfig): Record<string, str
   }
   const { nameservers = [] } = cloud.inventory;
   if (nameservers.length > 0)
-    files[RESOLVER] = lines(...nameservers.map((each) => `nameserver ${each}`));
+    files[RESOLVER] = textOf(...nameservers.map((each) => `nameserver ${each}`));
   return files;
 }
 
@@ -159,7 +159,7 @@ function routes(cloud: Cloud, host: HostConfig, name: NetworkName): Settings[] {
 function unit(...sections: readonly Settings[]): string {
   return sections
     .map(([name, ...settings]) =>
-      lines(`[${String(name)}]`, ...settings.filter((each) => typeof each === "string")),
+      textOf(`[${String(name)}]`, ...settings.filter((each) => typeof each === "string")),
     )
     .join("\n");
 }

@@ -48,3 +48,8 @@ function widthsOf(rows: readonly (readonly string[])[]): number[] {
 export function quoted(value: string): string {
   return `'${value.replaceAll("'", "'\\''")}'`;
 }
+
+/** A file of these lines, without the header of those that `up` writes. */
+export function textOf(...lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join("");
+}

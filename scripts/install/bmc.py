@@ -46,7 +46,9 @@ class Server:
         self.seconds: float = request["seconds"]
         # Not a session: a BMC has few, and a killed command would keep one.
         login = sushy.auth.BasicAuth(request["user"], request["password"])
-        root = sushy.Sushy(request["url"], auth=login, verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10)
+        root = sushy.Sushy(
+            request["url"], auth=login, verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10
+        )
         systems = root.get_system_collection().members_identities
         if len(systems) != 1:
             raise Refusal(f"expected a BMC of one server, got one of {len(systems)}. Fix: use the address of the server's own BMC")
@@ -70,12 +72,13 @@ class Server:
 
     def switch(self, wanted: str) -> None:
         """A busy BMC accepts the command and does nothing, so it is repeated."""
+        reset = sushy.ResetType.ON if wanted == "On" else sushy.ResetType.FORCE_OFF
         end, again = time.monotonic() + self.seconds, 0.0
         while (found := self.power()) != wanted:
             if time.monotonic() > end:
                 raise Refusal(f"expected the power {wanted} within {self.seconds:.0f} s, got {found}. Fix: see the BMC's log")
             if time.monotonic() > again and not found.startswith("Powering"):
-                self.patiently(lambda: self.power() == wanted or self.system.reset_system("On" if wanted == "On" else "ForceOff"))
+                self.patiently(lambda: self.power() == wanted or self.system.reset_system(reset))
                 again = time.monotonic() + 30
             time.sleep(1)
 
@@ -108,7 +111,8 @@ class Server:
             try:
                 self.patiently(lambda drive=drive: drive.insert_media(image))  # type: ignore[misc]
                 return
-            except exceptions.MissingActionError:
+            # sushy raises the second for a refusal that has no message.
+            except (exceptions.MissingActionError, TypeError):
                 continue
             except exceptions.HTTPError as error:
                 if is_about_licence(error):
@@ -181,7 +185,9 @@ def explained(error: Exception, user: str) -> str:
         return f"the account {user} may not do this: {error.detail}. Fix: give it the role Administrator"
     if isinstance(error, exceptions.ConnectionError):
         if "CERTIFICATE_VERIFY_FAILED" in str(error):
-            return "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"
+            return (
+                "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"
+            )
         return "expected an answer by Redfish, got none. Fix: check the BMC's address, and that this machine reaches it"
     return f"{error}. Fix: see the BMC's log, and update its firmware"
 

@@ -55,7 +55,9 @@ def disks(system: Any) -> list[Json]:
     pages = []
     for storage in if_offered(lambda: system.storage.get_members()):
         volumes = [each.json for each in if_offered(lambda storage=storage: storage.volumes.get_members())]  # type: ignore[misc]
-        arrays = [each for each in volumes if each.get("RAIDType") not in (None, "None") or each.get("VolumeType") not in (None, "RawDevice")]
+        arrays = [
+            each for each in volumes if each.get("RAIDType") not in (None, "None") or each.get("VolumeType") not in (None, "RawDevice")
+        ]
         taken = {drive["@odata.id"] for each in arrays for drive in each.get("Links", {}).get("Drives", [])}
         drives = if_offered(lambda storage=storage: storage.drives)  # type: ignore[misc]
         pages += arrays + [each.json for each in drives if each.path not in taken]

@@ -65,8 +65,8 @@ test("all gateways at once are refused, and one is told with who carries its add
 });
 
 test("the same hosts are nothing to tell, and neither is a stack that was never deployed", (t) => {
-  t.deepEqual(hostLife(known, dev), { lines: [], refusals: [], rebuilt: [] });
-  t.deepEqual(hostLife([], dev), { lines: [], refusals: [], rebuilt: [] });
+  t.deepEqual(hostLife(known, dev), { lines: [], refusals: [], rebuilt: [], departing: [] });
+  t.deepEqual(hostLife([], dev), { lines: [], refusals: [], rebuilt: [], departing: [] });
 });
 
 test("a new compute host is told, and restarts nothing", (t) => {
@@ -86,6 +86,7 @@ test("a compute host goes in two steps, and not in one", (t) => {
     lines: ["cmp2 will be drained: its servers (VMs) move to cmp1, then its services stop"],
     refusals: [],
     rebuilt: [],
+    departing: [],
   });
   const absent = changed((options) => {
     set(options, "hosts[4].state", "absent");
@@ -111,7 +112,7 @@ test("a controller that is not in the list any more is refused", (t) => {
   const more = [...known, ...["ctl4", "ctl5"].map((name): KnownHost => ({ ...known[0]!, name }))];
   const { refusals } = hostLife(more, dev);
   t.is(refusals.length, 2);
-  t.regex(refusals[0]!, /ctl4 .*majority.*host replace ctl4/);
+  t.regex(refusals[0]!, /ctl4 .*can't be removed .*host retire ctl4/);
 });
 
 test("a role that leaves a host is refused; one that comes is told, and refused where the disk is made for the others", (t) => {
@@ -121,7 +122,7 @@ test("a role that leaves a host is refused; one that comes is told, and refused 
   });
   const cloud = cloudOf(moved);
   const [lost, gained] = hostLife(known, cloud).refusals;
-  t.regex(lost ?? "", /^hosts: ctl3 can't lose the role storage: /);
+  t.regex(lost ?? "", /^hosts: ctl3 can't lose the role storage .*host retire ctl3 storage/);
   t.regex(gained ?? "", /^hosts: cmp2 can't get the role storage, .*Fix: add a new host$/);
   const { lines, refusals } = hostLife(known, { ...cloud, backend: "inventory" });
   t.deepEqual(refusals, [lost]);

@@ -3,7 +3,8 @@ import type { Cloud, HostConfig } from "../../../components/config";
 import { portsOf } from "../../../components/config/links";
 import { hostLinks, NETWORK_FILES, networkFiles } from "../../../components/hosts/networkd";
 import { scriptPath } from "../../../components/util/paths";
-import { digest, lines } from "../../../components/util/render";
+import { digest } from "../../../components/util/render";
+import { textOf } from "../../../components/util/text";
 import type { Archived } from "../../../components/util/tar";
 
 /** What one host's installer and its new system get, besides Debian's own files. Pure. */
@@ -43,7 +44,7 @@ export function networkPlan(cloud: Cloud, host: HostConfig): { files: Archived; 
   const files = {
     ...Object.fromEntries(planned),
     "/etc/installer/names": names.map(({ mac, name }) => `${name} ${mac!}\n`).join(""),
-    "/etc/installer/management": lines(
+    "/etc/installer/management": textOf(
       `ADDRESS=${host.addresses.management}/${prefix}`,
       `GATEWAY=${gateway}`,
       `VLAN=${vlan}`,
@@ -78,12 +79,12 @@ export function installerFiles(
       content: fs.readFileSync(scriptPath("install/find-network.sh"), "utf8"),
       mode: 0o755,
     },
-    [`/etc/systemd/system/${SEARCH_UNIT}`]: lines(
+    [`/etc/systemd/system/${SEARCH_UNIT}`]: textOf(
       "[Service]",
       `ExecStart=${SEARCH}`,
       "StandardOutput=journal+console",
     ),
-    "/etc/systemd/system/multi-user.target.d/installer.conf": lines(
+    "/etc/systemd/system/multi-user.target.d/installer.conf": textOf(
       "[Unit]",
       `Wants=${SEARCH_UNIT}`,
     ),
@@ -95,14 +96,14 @@ export function systemFiles(cloud: Cloud, host: HostConfig, hostKey: KeyPair): A
   return {
     ...networkFiles(cloud, host),
     ...sshFiles(host, hostKey),
-    ...(aptSources && { "/etc/apt/sources.list": lines(...aptSources) }),
+    ...(aptSources && { "/etc/apt/sources.list": textOf(...aptSources) }),
     "/etc/hostname": `${host.fullName ?? host.name}\n`,
-    "/etc/hosts": lines(
+    "/etc/hosts": textOf(
       "127.0.0.1 localhost",
       "::1 localhost",
       [host.addresses.management, host.fullName ?? [], host.name].flat().join(" "),
     ),
-    "/etc/default/grub.d/openstack-ha.cfg": lines(
+    "/etc/default/grub.d/openstack-ha.cfg": textOf(
       `GRUB_CMDLINE_LINUX="${kernelOptions(cloud, host).join(" ")}"`,
       'GRUB_CMDLINE_LINUX_DEFAULT=""',
       `# The firmware shows this console on ${console} too.`,
@@ -121,7 +122,7 @@ function sshFiles(
   return {
     [HOST_KEY]: { content: privateKey, mode: 0o600 },
     [`${HOST_KEY}.pub`]: `${publicKey}\n`,
-    "/etc/ssh/sshd_config.d/installed.conf": lines(
+    "/etc/ssh/sshd_config.d/installed.conf": textOf(
       `HostKey ${HOST_KEY}`,
       "PasswordAuthentication no",
       // Live migration uses 22.
