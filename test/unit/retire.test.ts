@@ -76,7 +76,7 @@ test("a host that keeps its data can't be removed, whatever else it has given up
   ]);
 });
 
-test("a former controller loses that role's units and files, and keeps those of its servers", async (t) => {
+test.serial("a former controller loses that role's units and files, and keeps those of its servers", async (t) => {
   const changes = { 5: { retired: ["controller"] } };
   const [before, now] = [
     await planOf(options(), { stack: "dev" }),
@@ -122,7 +122,7 @@ test("a former controller loses that role's units and files, and keeps those of 
   );
 });
 
-test("each gateway sends with a MAC address of its own", async (t) => {
+test.serial("each gateway sends with a MAC address of its own", async (t) => {
   const plan = await planOf(options(), { stack: "dev" });
   const addresses = ["ctl1", "ctl2"].map(
     (host) =>

@@ -1,4 +1,4 @@
-import { scriptFile } from "../../core/document";
+import { PYTHON_PATH, scriptFile } from "../../core/document";
 import { lines, uuidFor, type IniSections } from "../../util/render";
 import type { Service } from "../../core/service";
 import { hasEnvironment, packagedFile } from "../../release/environment";
@@ -16,7 +16,6 @@ import {
   rabbitSection,
   serviceUserSection,
   transportUrl,
-  PYTHON_PATH,
 } from "../oslo";
 
 import { tempest } from "./tempest";
