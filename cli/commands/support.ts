@@ -90,9 +90,8 @@ function allSecrets(cloud: Cloud, { secrets = {}, ...others }: StackSecrets): st
 
 /** The URL of a receiver is often its password. */
 function shareable(cloud: Cloud): object {
-  const { lock: _lock, ...configuration } = configurationOf(cloud);
   const receivers = cloud.monitoring.receivers.map(({ name, type }) => ({ name, type }));
-  return { ...configuration, monitoring: { ...cloud.monitoring, receivers } };
+  return { ...configurationOf(cloud), monitoring: { ...cloud.monitoring, receivers } };
 }
 
 async function statusText(cloud: Cloud): Promise<string> {

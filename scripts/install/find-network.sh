@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2153
 # Runs in the installer. It sets up the host's planned network. If no login comes through that, it offers the management address on a bond
 # of all ports, then on each port alone, so that the command can say what is wrong. /run/installer/way names what it is trying.
 set -u

@@ -1,7 +1,6 @@
 """What a BMC tells of its server. BMCs leave out much, and so does the answer."""
 
 import re
-from collections.abc import Callable
 from typing import Any
 
 from sushy import exceptions
@@ -22,7 +21,7 @@ def identity(system: Any) -> Json:
 
 def parts(system: Any) -> Json:
     summary = system.json.get("ProcessorSummary") or {}
-    threads = sum(each.json.get("TotalThreads") or 0 for each in if_offered(lambda: system.processors.get_members()))
+    threads = sum(each.json.get("TotalThreads") or 0 for each in members(system, "processors"))
     return {
         "processors": summary.get("LogicalProcessorCount") or threads,
         "memoryGiB": round((system.json.get("MemorySummary") or {}).get("TotalSystemMemoryGiB") or 0),
@@ -31,16 +30,18 @@ def parts(system: Any) -> Json:
     }
 
 
-def if_offered(members: Callable[[], Any]) -> list[Any]:
+def members(owner: Any, collection: str) -> list[Any]:
+    """None of a collection that the BMC doesn't offer."""
     try:
-        return list(members())
+        found = getattr(owner, collection)
+        return found if isinstance(found, list) else list(found.get_members())
     except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError):
         return []
 
 
 def ports(system: Any) -> list[Json]:
     found: dict[str, Json] = {}
-    for page in (each.json for each in if_offered(lambda: system.ethernet_interfaces.get_members())):
+    for page in (each.json for each in members(system, "ethernet_interfaces")):
         digits = re.sub("[^0-9a-f]", "", (page.get("PermanentMACAddress") or page.get("MACAddress") or "").lower())
         # Some list the USB link to the BMC itself.
         if len(digits) == 12 and int(digits, 16) and not re.search("ToManager|USB", f"{page['Id']} {page.get('Name')}"):
@@ -53,13 +54,13 @@ def ports(system: Any) -> list[Json]:
 def disks(system: Any) -> list[Json]:
     """As Linux sees them: the volumes of a RAID controller, and the drives that are in none."""
     pages = []
-    for storage in if_offered(lambda: system.storage.get_members()):
-        volumes = [each.json for each in if_offered(lambda storage=storage: storage.volumes.get_members())]  # type: ignore[misc]
+    for storage in members(system, "storage"):
+        volumes = [each.json for each in members(storage, "volumes")]
         arrays = [
             each for each in volumes if each.get("RAIDType") not in (None, "None") or each.get("VolumeType") not in (None, "RawDevice")
         ]
         taken = {drive["@odata.id"] for each in arrays for drive in each.get("Links", {}).get("Drives", [])}
-        drives = if_offered(lambda storage=storage: storage.drives)  # type: ignore[misc]
+        drives = members(storage, "drives")
         pages += arrays + [each.json for each in drives if each.path not in taken]
     return [
         {"path": stable_path(page), "bytes": page["CapacityBytes"], "label": page.get("Model") or page.get("Name") or ""}

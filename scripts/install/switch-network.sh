@@ -58,9 +58,9 @@ prepare() {
   [[ -e $state/armed ]] || save
   rm -f $state/undone
   arm "$1"
-  # Open vSwitch's step owns those of its bridge.
-  find etc/systemd/network -mindepth 1 -maxdepth 1 ! -name 'zz-*' ! -name '40-*.network' -exec rm -r {} + 2>/dev/null || true
-  find etc/systemd/network -name '40-*.network' ! -exec grep -qs 'openstack-ha' {} \; -delete 2>/dev/null || true
+  mkdir -p etc/systemd/network
+  # Those of `up`, for Open vSwitch, stay.
+  find etc/systemd/network -mindepth 1 -maxdepth 1 ! -exec grep -qs '^# Written by openstack-ha' {} \; -exec rm -r {} +
   rm -f etc/netplan/*
   [[ ! -e etc/network/interfaces ]] || printf '%s\n' 'auto lo' 'iface lo inet loopback' >etc/network/interfaces
   [[ ! -d etc/cloud/cloud.cfg.d ]] || echo 'network: {config: disabled}' >etc/cloud/cloud.cfg.d/99-openstack-ha-network.cfg

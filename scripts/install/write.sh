@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs in the installer, and is all that writes to disks. Each verb can be run again, beginning with `erase`.
 #
-#   erase DISK...                 remove what makes the disks look used
+#   erase DISK...                 remove what makes the disks, or partitions, look used
 #   partition NAME DISK...        one disk or a mirror, mounted at /target. The partitions get this name
 #   unpack                        the system's archive, from standard input
 #   configure USER DISK...        the host's files as a tar archive from standard input, its account and its boot loader
@@ -45,7 +45,7 @@ erase() {
     # Ceph keeps copies of an OSD's label there.
     for gib in 1 10 100 1000; do (((gib << 30) + 1048576 > bytes)) || zero "$disk" $((gib << 30)) 1; done
     udevadm settle
-    blockdev --rereadpt "$disk"
+    [[ $(lsblk --nodeps --noheadings --output TYPE "$disk") != disk ]] || blockdev --rereadpt "$disk"
   done
 }
 

@@ -76,51 +76,54 @@ test("a host that keeps its data can't be removed, whatever else it has given up
   ]);
 });
 
-test.serial("a former controller loses that role's units and files, and keeps those of its servers", async (t) => {
-  const changes = { 5: { retired: ["controller"] } };
-  const [before, now] = [
-    await planOf(options(), { stack: "dev" }),
-    await planOf(options(changes), { stack: "dev" }),
-  ];
-  const cloud = lab(changes);
-  const gone = servicesOf(cloud, { roles: ["controller"] }).filter(
-    (each) => !servicesOf(cloud, cloud.hosts[4]!).includes(each),
-  );
-  const { params } = leaveTask(
-    { name: "ctl5" },
-    gone,
-    documentsOn(before, "ctl5"),
-    documentsOn(now, "ctl5"),
-  );
-  const { files, first, units } = params as Record<"files" | "first" | "units", string[]>;
-  t.deepEqual(first, ["pacemaker.service", "corosync.service"]);
-  for (const unit of [
-    "rabbitmq-server.service",
-    "nova-api.service",
-    "openstack-ha-instances.service",
-    "openstack-job-purge.timer",
-  ])
-    t.true(units.includes(unit), `${unit} in ${units.join()}`);
-  t.deepEqual(
-    units.filter((each) =>
-      /compute|libvirt|ceph|ovn-controller|ovn-host|openvswitch|ssh|network/.test(each),
-    ),
-    [],
-  );
-  t.true(files.includes("/etc/keystone/keystone.conf"));
-  t.deepEqual(
-    files.filter((each) => /^\/etc\/(hosts|libvirt|ceph\/ceph\.conf)/.test(each)),
-    [],
-  );
-  t.notRegex(
-    JSON.stringify(
-      documentsOn(now, "ctl1").filter(({ step }) =>
-        /pacemaker|mariadb|rabbitmq/.test(step.service),
+test.serial(
+  "a former controller loses that role's units and files, and keeps those of its servers",
+  async (t) => {
+    const changes = { 5: { retired: ["controller"] } };
+    const [before, now] = [
+      await planOf(options(), { stack: "dev" }),
+      await planOf(options(changes), { stack: "dev" }),
+    ];
+    const cloud = lab(changes);
+    const gone = servicesOf(cloud, { roles: ["controller"] }).filter(
+      (each) => !servicesOf(cloud, cloud.hosts[4]!).includes(each),
+    );
+    const { params } = leaveTask(
+      { name: "ctl5" },
+      gone,
+      documentsOn(before, "ctl5"),
+      documentsOn(now, "ctl5"),
+    );
+    const { files, first, units } = params as Record<"files" | "first" | "units", string[]>;
+    t.deepEqual(first, ["pacemaker.service", "corosync.service"]);
+    for (const unit of [
+      "rabbitmq-server.service",
+      "nova-api.service",
+      "openstack-ha-instances.service",
+      "openstack-job-purge.timer",
+    ])
+      t.true(units.includes(unit), `${unit} in ${units.join()}`);
+    t.deepEqual(
+      units.filter((each) =>
+        /compute|libvirt|ceph|ovn-controller|ovn-host|openvswitch|ssh|network/.test(each),
       ),
-    ),
-    /ctl5/,
-  );
-});
+      [],
+    );
+    t.true(files.includes("/etc/keystone/keystone.conf"));
+    t.deepEqual(
+      files.filter((each) => /^\/etc\/(hosts|libvirt|ceph\/ceph\.conf)/.test(each)),
+      [],
+    );
+    t.notRegex(
+      JSON.stringify(
+        documentsOn(now, "ctl1").filter(({ step }) =>
+          /pacemaker|mariadb|rabbitmq/.test(step.service),
+        ),
+      ),
+      /ctl5/,
+    );
+  },
+);
 
 test.serial("each gateway sends with a MAC address of its own", async (t) => {
   const plan = await planOf(options(), { stack: "dev" });

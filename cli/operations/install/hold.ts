@@ -29,7 +29,7 @@ export async function withoutFencing<T>(
   const hold = (): Promise<unknown> => onAll(`mkdir -p ${FOLDER} && touch ${files}`);
   let held = hold();
   await held;
-  const timer = setInterval(() => (held = hold()), RENEW_MS);
+  const timer = setInterval(() => void (held = hold()), RENEW_MS);
   try {
     return await work();
   } finally {

@@ -28,7 +28,7 @@ export async function inspect(
     ? cloud.hosts.filter(
         (host) =>
           host.install &&
-          (host.install.disks.length === 0 || !hasPorts(host)) &&
+          (host.install.disks.length === 0 || lacksPorts(host)) &&
           !known.some(({ name }) => name === host.name),
       )
     : [...new Set(names.map((name) => knownHost(cloud, name)))];
@@ -76,8 +76,10 @@ export async function inspect(
   return true;
 }
 
-function hasPorts({ interfaces = {} }: HostConfig): boolean {
-  return Object.values(interfaces).some(({ mac }) => mac);
+/** Other names than those of discovery are the kernel's, and need no MAC address. */
+function lacksPorts({ interfaces = {}, ports }: HostConfig): boolean {
+  const isNamed = JSON.stringify([ports, interfaces]).includes('"port1');
+  return isNamed && !Object.values(interfaces).some(({ mac }) => mac);
 }
 
 function partsText({ disks, ports }: Facts): string {
@@ -101,8 +103,7 @@ function partsText({ disks, ports }: Facts): string {
 /** What the entry lacks. It keeps what it has. Pure. */
 export function missingOptions(host: HostConfig, facts: Facts): [Path, unknown][] {
   const options: [Path, unknown][] = [];
-  // Other names than those of discovery are the kernel's, and need no MAC address.
-  if (!hasPorts(host) && JSON.stringify([host.ports, host.interfaces]).includes('"port1"'))
+  if (lacksPorts(host))
     for (const [name, { mac }] of namedPorts(facts)) options.push([["interfaces", name], { mac }]);
   const free = facts.disks.filter(
     ({ isUsb, paths }) => !isUsb && !paths.some((each) => host.disks.includes(each)),

@@ -52,7 +52,8 @@ export async function wipe(
           "\n",
         ),
       );
-    const devices = [...new Set(paths.flatMap((path) => diskAt(facts, path)?.device ?? []))];
+    // Of a partition for an OSD's database, the rest of its disk stays.
+    const devices = paths.filter((path) => diskAt(facts, path));
     session.say(host, `erases ${devices.join(", ")}`);
     await installer.write(["erase", ...devices]);
     await installer.write(["forget"]);

@@ -72,14 +72,12 @@ export async function withOptions<T>(
 
 /** Settles the marks, for three controllers with Keystone. */
 export function fillIn(): void {
-  const {
-    hosts: _,
-    inventory,
-    ...others
-  } = optionsOf(fs.readFileSync(path.join(__dirname, "../vm-metal.yaml"), "utf8"));
+  const { inventory, ...others } = optionsOf(
+    fs.readFileSync(path.join(__dirname, "../vm-metal.yaml"), "utf8"),
+  );
   const { sites } = parse(fs.readFileSync(inFolder("settings.json"), "utf8")) as { sites: object };
   edit({
-    ...others,
+    ...Object.fromEntries(Object.entries(others).filter(([name]) => name !== "hosts")),
     ...Object.fromEntries(
       Object.entries(inventory as object).map(([name, value]) => [`inventory.${name}`, value]),
     ),
@@ -102,7 +100,7 @@ export async function on(host: string, command: string): Promise<string> {
     const seed = (
       await collect("./cloud", ["pulumi", "config", "get", "openstack-ha:seed"], { cwd: PROJECT })
     ).stdout.trim();
-    const { tls: _, ...options } = optionsOf(stackText());
+    const options = { ...optionsOf(stackText()), tls: undefined };
     fs.writeFileSync(
       inFolder("key"),
       plainSecret(parsedCloud(options, "vm-metal"), { seed }, "ssh-deployer"),
