@@ -22,6 +22,7 @@ import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
 import { type Edit, planEdit, planHostEdit } from "../project/stack-edit";
 import { writeProjectFile } from "../project/stack-write";
+import { install } from "../operations/install/install";
 import { endStandIns } from "../project/stand-in";
 import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
 import { announce, ask } from "../terminal";
@@ -87,6 +88,8 @@ export async function run(
   console.log(
     'The stack has the restore now. If it fails, see "If a restore stops" in docs/backup.md.',
   );
+  const installed = controllers.filter((host) => host.install).map((host) => host.name);
+  if (installed.length > 0) await install(stack, installed, { yes: true });
   Object.assign(process.env, skipping("backup"));
   await up(stack, { yes: true, skipFirstServer: true });
   await printDifferences(cloud);

@@ -64,7 +64,9 @@ export const PARTS: Readonly<Record<string, (cloud: Cloud) => Trial[]>> = {
       ? [{ title: "Fence the controllers", skipped: "the only controller is never fenced" }]
       : hostsWith(cloud, "controller").map((host) => ({
           title: `Fence ${host.name}`,
-          run: (drill) => fence(drill, host),
+          ...(host.state === "absent"
+            ? { missing: "it is absent. Fix: repeat this when it is back" }
+            : { run: (drill: Drill) => fence(drill, host) }),
         })),
 };
 

@@ -64,6 +64,10 @@ export async function install(
     targets.map(({ host }) => host),
   );
   console.log(`${planText(targets)}\n`);
+  if (!cloud.inventory.nameservers?.length)
+    console.error(
+      "warning: the hosts get no name server, so apt finds no mirror by its name. Fix: set inventory.nameservers",
+    );
   const question = `Switch ${plural(targets.length, "server")} off, and erase these disks? [y/N]`;
   if (!options.yes && !(await ask(question, /^y(es)?$/i))) return false;
 

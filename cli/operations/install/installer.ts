@@ -19,6 +19,8 @@ interface Note {
   readonly id: string;
   /** The public half. Each medium has a new one. */
   readonly hostKey: string;
+  /** Otherwise the operator has mounted it, on any server. */
+  readonly isForBmc: boolean;
 }
 
 /** From power on to a login. A large server tests its memory for minutes, and a BMC reads its medium slowly. */
@@ -64,12 +66,16 @@ export class Installer {
     return this.note?.id;
   }
 
+  get isFromBmc(): boolean {
+    return this.note?.isForBmc === true;
+  }
+
   /** No medium that was written before is trusted afterwards. */
   forget(): void {
     fs.rmSync(this.noteFile, { force: true });
   }
 
-  async writeMedium(built: string, iso: string): Promise<void> {
+  async writeMedium(built: string, iso: string, { isForBmc = false } = {}): Promise<void> {
     const { cloud, host, logins } = this;
     const key = sshKeyPair({
       seed: randomUUID(),
@@ -91,7 +97,11 @@ export class Installer {
       throw new Error(
         `expected to write ${iso}, got: ${stderr.trim().split("\n").at(-1)!}. Fix: check that folder's free space`,
       );
-    const note: Note = { id: this.id ?? randomBytes(4).toString("hex"), hostKey: key.publicKey };
+    const note: Note = {
+      id: this.id ?? randomBytes(4).toString("hex"),
+      hostKey: key.publicKey,
+      isForBmc,
+    };
     fs.mkdirSync(path.dirname(this.noteFile), { recursive: true, mode: 0o700 });
     fs.writeFileSync(`${this.noteFile}.new`, JSON.stringify(note));
     fs.renameSync(`${this.noteFile}.new`, this.noteFile);

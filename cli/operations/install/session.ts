@@ -123,16 +123,11 @@ export class Session {
     const built = await build();
     const all = (): Promise<unknown> =>
       forEach(targets, async (target) => {
-        const { host, identity, installer, isBooted } = target;
+        const { host, installer, isBooted } = target;
         if (!isBooted) await this.boot(target, built, server);
         const facts = await (withPlan ? installer.lookWithPlan() : installer.look());
-        // A BMC has shown which server it is, and only that server got this installer's key.
-        if (!identity || isBooted)
-          refuseOther(
-            host,
-            [...facts.serials, ...(target.bmc ? identity!.serials : [])],
-            "the installer",
-          );
+        // Firmware may write a serial number in another way than its BMC. That BMC was checked, and alone got this installer's key.
+        if (!installer.isFromBmc) refuseOther(host, facts.serials, "the installer");
         await work(target, facts, built);
       });
     const hosts = targets.map(({ host }) => host);
@@ -149,7 +144,7 @@ export class Session {
     server: MediaServer,
   ): Promise<void> {
     const iso = path.join(this.logins.folder, `${host.name}.iso`);
-    await installer.writeMedium(built, iso);
+    await installer.writeMedium(built, iso, { isForBmc: true });
     const offer = await server.offer(iso, bmc!.bmc.address);
     let told = Date.now();
     try {
