@@ -92,7 +92,7 @@ function respellText(path: Path, value: string, schema: JsonSchema, notes: Notes
   const text = value.trim();
   switch (schema.type) {
     case "string":
-      return schema.enum?.find((each) => each === text.toLowerCase()) ?? text;
+      return schema.enum?.find((each) => String(each).toLowerCase() === text.toLowerCase()) ?? text;
     case "boolean":
       if (/^(?:true|yes|on|y)$/i.test(text)) return true;
       return /^(?:false|no|off|n)$/i.test(text) ? false : value;

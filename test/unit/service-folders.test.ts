@@ -110,8 +110,13 @@ test("only url.ts writes a scheme", (t) => {
   const writers = [...CODE].filter(([, code]) =>
     /:\/\/|\burl\(\s*"http/.test(code.replace(/xmlns="\S+"/, "")),
   );
-  // The schema has examples of what an operator writes.
-  t.deepEqual(writers.map(([file]) => file).sort(), ["config/schema.ts", "core/url.ts"]);
+  // The schemas have examples of what an operator writes.
+  t.deepEqual(writers.map(([file]) => file).sort(), [
+    "config/install.ts",
+    "config/primitives.ts",
+    "config/schema.ts",
+    "core/url.ts",
+  ]);
 });
 
 test("the services' memory adds up to what was measured for each role, and optional ones count", (t) => {
