@@ -21,21 +21,29 @@ def identity(system: Any) -> Json:
 
 def parts(system: Any) -> Json:
     summary = system.json.get("ProcessorSummary") or {}
-    threads = sum(each.json.get("TotalThreads") or 0 for each in members(system, "processors"))
+    threads = sum(number(each.json.get("TotalThreads")) for each in members(system, "processors"))
     return {
-        "processors": summary.get("LogicalProcessorCount") or threads,
-        "memoryGiB": round((system.json.get("MemorySummary") or {}).get("TotalSystemMemoryGiB") or 0),
+        "processors": number(summary.get("LogicalProcessorCount")) or threads,
+        "memoryGiB": number((system.json.get("MemorySummary") or {}).get("TotalSystemMemoryGiB")),
         "ports": ports(system),
         "disks": disks(system),
     }
 
 
+def number(value: Any) -> int:
+    """Some BMCs write numbers as text."""
+    try:
+        return round(float(value))
+    except (TypeError, ValueError):
+        return 0
+
+
 def members(owner: Any, collection: str) -> list[Any]:
-    """None of a collection that the BMC doesn't offer."""
+    """None of a collection that the BMC doesn't offer, or can't read while the server is off. The stack file then marks the gap."""
     try:
         found = getattr(owner, collection)
         return found if isinstance(found, list) else list(found.get_members())
-    except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError):
+    except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError, exceptions.ServerSideError):
         return []
 
 
@@ -47,7 +55,7 @@ def ports(system: Any) -> list[Json]:
         if len(digits) == 12 and int(digits, 16) and not re.search("ToManager|USB", f"{page['Id']} {page.get('Name')}"):
             mac = ":".join(re.findall("..", digits))
             link = {"LinkUp": True, "LinkDown": False, "NoLink": False}.get(page.get("LinkStatus"))
-            found[mac] = {"mac": mac, "label": page["Id"], "hasLink": link, "megabits": page.get("SpeedMbps") or 0}
+            found[mac] = {"mac": mac, "label": page["Id"], "hasLink": link, "megabits": number(page.get("SpeedMbps"))}
     return list(found.values())
 
 
@@ -63,7 +71,7 @@ def disks(system: Any) -> list[Json]:
         drives = members(storage, "drives")
         pages += arrays + [each.json for each in drives if each.path not in taken]
     return [
-        {"path": stable_path(page), "bytes": page["CapacityBytes"], "label": page.get("Model") or page.get("Name") or ""}
+        {"path": stable_path(page), "bytes": number(page["CapacityBytes"]), "label": page.get("Model") or page.get("Name") or ""}
         for page in pages
         if page.get("CapacityBytes")
     ]

@@ -30,7 +30,10 @@ const PASSED = /all \d+ checks passed/;
 const DISCOVER = `init --discover ${HOSTS.map((_, i) => `fence@10.86.9.1${i + 1}`).join(" ")}`;
 const OSD = "bluestore block device\n0f5c1a52-1f0e-4a43-9d1c-6f0d2a7b8e11\n";
 
-const blocks = (host: string, letter: string): number => fs.statSync(diskFile(host, letter)).blocks;
+function isWritten(host: string): boolean {
+  const { birthtimeMs, mtimeMs } = fs.statSync(diskFile(host, "a"));
+  return mtimeMs > birthtimeMs + 1000;
+}
 const overwrite = (file: string, text: string): void => {
   fs.writeFileSync(file, text, { flag: "r+" });
 };
@@ -73,7 +76,7 @@ stage("the installers tell the disks that the BMCs don't, and write to none", as
     { install: { disks: [diskPath("node2", "a")] } },
     { install: { disks: [diskPath("node3", "a")] } },
   ]);
-  for (const host of HOSTS) t.is(blocks(host, "a"), 0);
+  for (const host of HOSTS) t.false(isWritten(host));
 });
 
 stage(
@@ -110,7 +113,7 @@ stage(
       await refused({ "hosts.1.install.disks": [diskPath("node2", "c")] }, "node2 --erase-data"),
       /belongs to Ceph/,
     );
-    for (const host of HOSTS) t.is(blocks(host, "a"), 0);
+    for (const host of HOSTS) t.false(isWritten(host));
     t.is(beginning(diskFile("node2", "c")), OSD);
     t.is(beginning(diskFile("node3", "c")), "the only copy");
   },
