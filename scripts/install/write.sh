@@ -19,14 +19,18 @@ ENTRY='Debian (openstack-ha)'
 exec 9>/run/installer/lock
 flock --timeout 600 9
 
-inside() { chroot $root "$@"; }
+# With mounts of its own. Others would spread to the namespaces of systemd's services, and keep the file system in use.
+inside() {
+  # shellcheck disable=SC2016
+  unshare --mount sh -ec 'for each in dev proc sys; do mount --rbind /$each $0/$each; done; mount -t tmpfs tmpfs $0/run; exec chroot $0 "$@"' $root "$@"
+}
 partition_of() { lsblk --noheadings --paths --raw --output NAME,PARTN "$1" | awk -v number="$2" '$2 == number { print $1 }'; }
 uuid_at() { blkid --probe --match-tag UUID --output value "$(findmnt --noheadings --output SOURCE "$1")"; }
 
 release() {
   local array
   ! mountpoint --quiet $root || umount --recursive $root
-  for array in /dev/md[0-9]*; do mdadm --quiet --stop "$array"; done
+  for array in /dev/md[0-9]*; do udevadm settle && mdadm --stop "$array"; done
 }
 
 zero() { dd if=/dev/zero of="$1" bs=1M oflag=seek_bytes seek="$2" count="$3" conv=fsync status=none; }
@@ -104,11 +108,9 @@ forget() {
 }
 
 configure() {
-  local user=$1 folder disk
+  local user=$1 disk
   shift
   tar --extract --directory $root --no-same-owner --no-overwrite-dir --warning=no-timestamp
-  for folder in dev proc sys; do mount --rbind --make-rslave "/$folder" "$root/$folder"; done
-  mount -t tmpfs tmpfs $root/run
   account "$user"
   inside systemd-machine-id-setup
   # The host has to boot without the ESP's array, too.
@@ -126,7 +128,7 @@ END
   forget
   # Each new entry comes first in the boot order.
   for disk in $(printf '%s\n' "$@" | tac); do
-    efibootmgr --quiet --create --disk "$disk" --part 1 --label "$ENTRY" --loader '\EFI\debian\shimx64.efi'
+    efibootmgr --quiet --create --disk "$disk" --part 1 --label "$ENTRY on ${disk##*/}" --loader '\EFI\debian\shimx64.efi'
   done
   release
   sync
