@@ -215,7 +215,7 @@ stage("up makes three healthy controllers, with TLS between them", async (t) => 
   t.regex((await attempt("host wipe node1 --yes")).stderr, /node1 is in service/);
 });
 
-stage("one cable of a bond is pulled, then the other: nobody is fenced", async (t) => {
+stage("a bond loses one cable, then the other, and Pacemaker fences no host", async (t) => {
   const before = await bootIds();
   const host = await on("node1", "crm_resource --resource vip-internal --locate --quiet");
   for (const letter of ["a", "b"]) {

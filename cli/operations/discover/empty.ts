@@ -1,5 +1,4 @@
 import * as https from "node:https";
-import { isLarge, leastShare } from "../../../components/config/controller-size";
 import type { Role } from "../../../components/config";
 import { isPlaceholder } from "../../../components/guards/precheck/judge";
 import { printable } from "../../../components/util/text";
@@ -7,7 +6,7 @@ import { type Hardware, type Identity, Redfish } from "../install/bmc";
 import { gib } from "../install/facts";
 import { namedPorts, proposedDisks } from "../install/proposal";
 import type { Draft } from "./draft";
-import { PROVIDER_EXAMPLE } from "./propose";
+import { proposeSize, PROVIDER_EXAMPLE } from "./propose";
 
 /** A stack for servers without a system, from what their BMCs tell. */
 
@@ -132,15 +131,7 @@ export function proposeEmpty(draft: Draft, servers: readonly Server[]): void {
     `does ${link} carry the VLANs for servers?`,
   );
   draft.ask("providerNetworks", null, PROVIDER_EXAMPLE.replace("NAME", "trunk"));
-  const size = leastShare(
-    servers.map(({ memoryGiB, processors }, i) => ({
-      cpus: processors,
-      memoryGiB,
-      roles: roles[i]!,
-    })),
-  );
-  if (isLarge(size))
-    draft.set("controllerSize", size, "Workers and caches follow from it (docs/sizing.md).");
+  proposeSize(draft, servers, roles);
 
   draft.ask(
     "hosts",

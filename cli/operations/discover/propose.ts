@@ -225,9 +225,9 @@ function proposeLimits(draft: Draft, computes: readonly Machine[]): void {
     draft.set("neutron.datapath", "userspace", "A host's kernel has no Open vSwitch.");
 }
 
-function proposeSize(
+export function proposeSize(
   draft: Draft,
-  machines: readonly Machine[],
+  machines: readonly Pick<Machine, "memoryGiB" | "processors">[],
   roles: readonly (readonly Role[])[],
 ): void {
   const size = leastShare(

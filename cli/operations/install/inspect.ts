@@ -36,10 +36,7 @@ export async function inspect(
   const targets = await forEach(
     hosts.map((host) => ({ host })),
     async ({ host }) => {
-      const isNeeded = known.some(
-        ({ name, rebuild }) => name === host.name && rebuild >= host.rebuild,
-      );
-      if (isNeeded || (await session.running(host))?.cloud)
+      if (session.isInService(host) || (await session.running(host))?.cloud)
         throw new Error(
           `it is in service. Fix: if it is lost, run \`./cloud host replace ${host.name}\` first`,
         );

@@ -43,7 +43,7 @@ export async function install(
   const { cloud } = session;
   const named = options.all
     ? cloud.hosts.filter(
-        (host) => host.install && host.state !== "absent" && !isInService(session, host),
+        (host) => host.install && host.state !== "absent" && !session.isInService(host),
       )
     : [...new Set(names.map((name) => knownHost(cloud, name)))];
   if (!cloud.hosts.some((host) => host.install)) needInstallOption(cloud.hosts[0]!);
@@ -92,15 +92,10 @@ export async function install(
   return true;
 }
 
-/** The cloud counts on its system. `host replace` ends that. */
-function isInService({ known }: Session, host: HostConfig): boolean {
-  return known.some(({ name, rebuild }) => name === host.name && rebuild >= host.rebuild);
-}
-
 /** Undefined if it is installed already. */
 async function candidate(session: Session, host: HostConfig): Promise<Target | undefined> {
   const replace = `Fix: if it is lost, run \`./cloud host replace ${host.name}\``;
-  if (isInService(session, host)) throw new Error(`it is in service. ${replace}`);
+  if (session.isInService(host)) throw new Error(`it is in service. ${replace}`);
   const running = await session.running(host);
   if (running?.installed === host.rebuild && !running.cloud) {
     new Installer(session.cloud, host, session.logins).forget();

@@ -56,6 +56,11 @@ export class Session {
     this.logins = new Logins(cloud, secrets);
   }
 
+  /** The cloud counts on its system. `host replace` ends that. */
+  isInService(host: HostConfig): boolean {
+    return this.known.some(({ name, rebuild }) => name === host.name && rebuild >= host.rebuild);
+  }
+
   static async open(stack: string): Promise<Session> {
     const state = await openStack(stack);
     // Hosts are installed before there is a certificate.
