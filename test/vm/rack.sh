@@ -28,7 +28,7 @@ prepare() {
   # up would build it where there is no way to PyPI.
   n=$(node --require tsx/cjs -p 'const {parsedCloud, validOptions} = require("./test/fixtures/config/fixtures");
     require("./components/release/environment").prefix(parsedCloud({...validOptions(), release: "2026.1"}, "any"))')
-  python3 -B scripts/release/build.py "$n" scripts/release/2026.1.txt >&2
+  python3 -B scripts/release/build.py "$n" scripts/release/2026.1.txt >"$folder/environment"
 }
 
 inside() { nsenter "--net=$(namespace)" -- "$@"; }

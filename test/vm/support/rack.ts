@@ -153,7 +153,7 @@ export function cable(host: string, letter: string, state: "down" | "up"): void 
   execFileSync("ip", ["link", "set", name, state]);
 }
 
-/** With PREINSTALL=1, the hosts get the cloud's packages at this machine's speed. */
+/** With PREINSTALL=1, the hosts get the cloud's packages and environment at this machine's speed. */
 export async function preinstall(hosts: readonly string[]): Promise<void> {
   if (!process.env.PREINSTALL) return;
   const packages = execFileSync(
@@ -173,6 +173,7 @@ export async function preinstall(hosts: readonly string[]): Promise<void> {
       "--fork",
       script,
       disks,
+      fs.readFileSync(inFolder("environment"), "utf8").trim(),
       ...packages.split(/\s+/).filter(Boolean),
     ]);
     if (status !== 0) throw new Error(`the packages of ${host}: ${stderr.slice(-2000)}`);
