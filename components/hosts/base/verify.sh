@@ -42,6 +42,8 @@ disk_and_clock() {
   }
   # In a container, chrony only watches the machine's clock.
   ! grep -qs 'chronyd -x' /etc/systemd/system/chrony.service.d/* || return 0
+  # Without a server outside, one controller gives the time to all, and its kernel counts as not synchronized. A notice reports that.
+  [[ $(chronyc -c tracking 2>/dev/null) != 7F7F0101,* ]] || return 0
   [[ $(timedatectl show --property NTP --property NTPSynchronized --value 2>/dev/null | paste -sd ' ') != "yes no" ]] || {
     echo "the clock is not synchronized: see timedatectl timesync-status, or chronyc tracking"
     return 1
