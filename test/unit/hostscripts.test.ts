@@ -732,8 +732,11 @@ test("status names what is wrong with a host: a failed unit's cause, a full disk
     /ceph-osd@1\.service failed: no such device/,
   );
   t.regex(await reported("", "91%", "yes\nyes"), /\/ is 91% full/);
+  r.program("chronyc", "echo 00000000,,0");
   t.regex(await reported("", "10%", "yes\nno"), /the clock is not synchronized/);
   t.regex(await reported("", "10%", "no\nno"), /"differences": \[\]/);
+  r.program("chronyc", "echo 7F7F0101,,10");
+  t.regex(await reported("", "10%", "yes\nno"), /"differences": \[\]/, "it gives the time itself");
   r.write("host/flushed", "");
   t.regex(await reported("", "10%", "no\nno"), /the firewall is not loaded/);
 });

@@ -10,6 +10,7 @@ verify() {
     return 1
   }
   if curl --silent --fail --max-time 3 --user-agent haproxy-check "$url" >/dev/null; then role=', writer'; fi
-  mariadb --batch --skip-column-names --connect-timeout=$((3 * ${TIME_FACTOR:-1})) -e \
+  # TLS adds nothing on the socket, and on a busy host its handshake can outlast the server's 10 s.
+  mariadb --skip-ssl --batch --skip-column-names --connect-timeout=$((3 * ${TIME_FACTOR:-1})) -e \
     "SELECT CONCAT('synced, ', variable_value, ' members$role') FROM information_schema.global_status WHERE variable_name = 'wsrep_cluster_size'"
 }
