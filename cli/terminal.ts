@@ -36,6 +36,10 @@ export async function ask(question: string, wanted: RegExp): Promise<boolean> {
   return wanted.test(answer.trim());
 }
 
+/** A question for yes or no. Enter alone means no. */
+export const confirm = (question: string): Promise<boolean> =>
+  ask(`${question} [y/N]`, /^y(es)?$/i);
+
 /** From standard input. A terminal doesn't show it. */
 export async function askSecret(question: string): Promise<string> {
   if (!process.stdin.isTTY) return (await text(process.stdin)).replace(/\r?\n$/, "");

@@ -11,7 +11,7 @@ import type { ResourceState } from "../../plan/plan";
 import { stackCloud } from "../project/stack";
 import { plural } from "../../components/util/text";
 import { stretched } from "../../components/core/time";
-import { ask } from "../terminal";
+import { confirm } from "../terminal";
 import { stackState } from "../project/state";
 
 /** Seconds that a host has for all of its steps. */
@@ -41,7 +41,7 @@ export async function run(
   if (!plan || plan.steps.length + plan.resources.length === 0) return show(scan, json);
   await previewPlan(stack, state, plan);
   console.error(`${toText(scan)}\n\n${planText(plan)}`);
-  if (!yes && !(await ask("Repair? [y/N]", /^y(es)?$/i))) return exitCode(scan);
+  if (!yes && !(await confirm("Repair?"))) return exitCode(scan);
   await applyPlan(stackCloud(stack), plan);
   return show(await settledScan(stack, cloud), json);
 }

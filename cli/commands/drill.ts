@@ -12,7 +12,7 @@ import { isGood, type Result, resultPage } from "../operations/drill/result";
 import { FOUND_PROBLEM } from "../program";
 import { stackCloud } from "../project/stack";
 import { stackOutputs } from "../project/state";
-import { announce, ask } from "../terminal";
+import { announce, ask, confirm } from "../terminal";
 
 interface Options {
   readonly output?: string;
@@ -92,10 +92,7 @@ async function mayCutPower(
       throw new Error(`${found}. Fix: if their owners accept that, add --with-tenants`);
     return ask(`${found}. To go on, type ${cloud.stack}:`, new RegExp(`^${cloud.stack}$`));
   }
-  return (
-    yes ??
-    ask("The drill cuts the power of each controller, one at a time. Go on? [y/N]", /^y(es)?$/i)
-  );
+  return yes ?? confirm("The drill cuts the power of each controller, one at a time. Go on?");
 }
 
 async function attempt(

@@ -25,7 +25,7 @@ import { writeProjectFile } from "../project/stack-write";
 import { install } from "../operations/install/install";
 import { endStandIns } from "../project/stand-in";
 import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
-import { announce, ask } from "../terminal";
+import { announce, confirm } from "../terminal";
 import { needBackups } from "./backup";
 import { run as up } from "./up";
 
@@ -71,8 +71,8 @@ export async function run(
         "Nothing was changed. To finish a restore that has begun, run ./cloud up",
       ].join("\n"),
     );
-  const question = `Reinstall ${controllers.map((host) => host.name).join(", ")}? The cloud forgets what happened after ${time}. [y/N]`;
-  if (!yes && !(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
+  const question = `Reinstall ${controllers.map((host) => host.name).join(", ")}? The cloud forgets what happened after ${time}.`;
+  if (!yes && !(await confirm(question))) return COULD_NOT_RUN;
 
   const rebuild = 1 + Math.max(...controllers.map((host) => host.rebuild));
   await offerMaps(cloud, repository, tagOf({ id, rebuild }));
@@ -131,8 +131,8 @@ async function repairRecords(cloud: Cloud, yes = false): Promise<number> {
     return 0;
   }
   console.log(shown.join("\n"));
-  const question = `Make these ${plural(shown.length, "correction")}? No data is deleted. [y/N]`;
-  if (!yes && !(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
+  const question = `Make these ${plural(shown.length, "correction")}? No data is deleted.`;
+  if (!yes && !(await confirm(question))) return COULD_NOT_RUN;
   // A user's request that was under way may have looked like a difference.
   const lasting = (await differences(cloud)).repairs.filter(({ text }) => shown.includes(text));
   await applyRepairs(cloud, lasting);

@@ -18,7 +18,7 @@ import { recoverLostSeed, recoverSeed } from "../project/recovery";
 import { editableStack, stackCloud } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
 import { checkedSecrets, findState, noCloud, stackSecrets } from "../project/state";
-import { ask } from "../terminal";
+import { confirm } from "../terminal";
 import { run as up } from "./up";
 
 export async function run(
@@ -38,8 +38,7 @@ export async function run(
 async function rotate(stack: string, state: State, yes?: boolean): Promise<number> {
   editableStack(stack, "security");
   await recoverLostSeed(stack, true);
-  const agrees = async (question: string): Promise<boolean> =>
-    yes === true || ask(`${question} [y/N]`, /^y(es)?$/i);
+  const agrees = async (question: string): Promise<boolean> => yes === true || confirm(question);
   const step = (): Cloud["security"]["rotation"] => stackCloud(stack).security.rotation;
   const apply = async (): Promise<void> => {
     console.log(`\nNew seed: ${ROTATION_STEPS[step() ?? "done"]}.`);

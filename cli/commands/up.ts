@@ -22,7 +22,7 @@ import {
   hasSeed,
   missingStack,
 } from "../project/state";
-import { announce, ask } from "../terminal";
+import { announce, confirm } from "../terminal";
 
 interface Options {
   readonly yes?: boolean;
@@ -87,8 +87,8 @@ export async function run(
   }
   if (asks && progress.findsChanges) {
     for (const line of changeLines(progress.changes, hosts)) progress.print(line);
-    const question = `${plural(progress.changes.size, "change")} to ${name}, details in ${progress.logFile}. Apply? [y/N]`;
-    if (!(await ask(question, /^y(es)?$/i))) return COULD_NOT_RUN;
+    const question = `${plural(progress.changes.size, "change")} to ${name}, details in ${progress.logFile}. Apply?`;
+    if (!(await confirm(question))) return COULD_NOT_RUN;
   }
   // If a host is down, the others are changed. But a host that leaves stays until all steps have succeeded, and so do the resources of an
   // earlier version that bundles replace.
@@ -125,7 +125,7 @@ export async function run(
 /** With an empty state, `up` would deploy over a running cloud without its guards. So `--yes` is no answer. */
 function agreesToCreate(stack: string): Promise<boolean> {
   if (process.stdin.isTTY)
-    return ask(`${missingStack(stack)}\nCreate the stack, for a new cloud? [y/N]`, /^y(es)?$/i);
+    return confirm(`${missingStack(stack)}\nCreate the stack, for a new cloud?`);
   throw new Error(
     `${missingStack(stack)}\nNothing was changed. Fix: for a new cloud, run ./cloud up --create-stack`,
   );

@@ -14,7 +14,7 @@ import { quoted } from "../../components/util/text";
 import { FOUND_PROBLEM, Problem } from "../program";
 import { stackCloud } from "../project/stack";
 import { stackOutputs } from "../project/state";
-import { ask, knownHost } from "../terminal";
+import { confirm, knownHost } from "../terminal";
 import { BOOT_SECONDS } from "./install/installer";
 import { Session } from "./install/session";
 
@@ -119,8 +119,8 @@ export async function hostNetwork(
 
   await refuseMissingPorts(session, host, now);
   const seconds = stretched(UNDO_SECONDS);
-  const question = `${host.name} reboots with this network. If SSH doesn't return within ${seconds} s of the boot, it goes back. Apply? [y/N]`;
-  if (!yes && !(await ask(question, /^y(es)?$/i))) return FOUND_PROBLEM;
+  const question = `${host.name} reboots with this network. If SSH doesn't return within ${seconds} s of the boot, it goes back. Apply?`;
+  if (!yes && !(await confirm(question))) return FOUND_PROBLEM;
 
   const restart = async (): Promise<void> => {
     const script = fs.readFileSync(scriptPath("install/switch-network.sh"), "utf8");

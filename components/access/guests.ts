@@ -41,17 +41,18 @@ export interface Guest {
 }
 
 /** Work with servers that are removed at the end, also after an error. */
-export async function withGuests(
+export async function withGuests<T>(
   api: OpenStack,
   prefix: string,
-  work: (guests: Guests) => Promise<void>,
-): Promise<void> {
+  work: (guests: Guests) => Promise<T>,
+): Promise<T> {
   const guests = new Guests(api, prefix);
   try {
     await guests.clear();
     await guests.prepare();
-    await work(guests);
+    const result = await work(guests);
     await guests.clear();
+    return result;
   } catch (error) {
     // The first error says more than one of the removal.
     await guests.clear().catch(() => undefined);

@@ -316,6 +316,20 @@ test("Pacemaker gets an agent's metadata without starting Python", async (t) => 
   }
 });
 
+test("a host that is being installed is not fenced, until its hold is five minutes old", async (t) => {
+  const ctl1 = await guest(t);
+  const hold = "/run/openstack-ha/no-fencing/ctl2";
+  program(ctl1, "virsh", "echo shut off");
+  ctl1.image.must(`mkdir -p ${path.dirname(hold)} && touch ${hold}`);
+  const fence = (name: string): Promise<Outcome> => ctl1.fence(name, "off", { nodename: name });
+  const held = await fence("ctl2");
+  t.is(held.status, 1);
+  t.regex(held.stdout, /ctl2 is being installed/);
+  t.is((await fence("ctl3")).status, 0);
+  ctl1.image.must(`touch -d '6 minutes ago' ${hold}`);
+  t.is((await fence("ctl2")).status, 0);
+});
+
 test("a host that can't be switched on is fenced while the agent still tries", async (t) => {
   const ctl1 = await guest(t);
   program(ctl1, "virsh", "echo shut off");

@@ -10,6 +10,12 @@ import { eventually } from "../../components/access/openstack";
 // silent/HOST is there, reports to Nova while reports/HOST is there, and its BMC writes power/HOST.
 
 const PROGRAM = path.join(__dirname, "../../components/openstack/instance-ha/instance-ha.py");
+/** With its holds in the test's folder. */
+const START = `import importlib, os, sys
+sys.path.insert(0, ${JSON.stringify(path.dirname(PROGRAM))})
+program = importlib.import_module("instance-ha")
+program.NO_FENCING = os.environ["FOLDER"] + "/held"
+program.main()`;
 const HOSTS = ["cmp1", "cmp2", "cmp3", "cmp4", "cmp5"];
 const PROGRAMS = {
   crm_node: "echo 1",
@@ -52,7 +58,7 @@ class Cloud {
       ...Object.fromEntries(HOSTS.map((host) => [host, "rbd:vms"])),
       ...special.disks,
     };
-    for (const name of ["bin", "silent", "reports", "broken", "power", "servers"])
+    for (const name of ["bin", "silent", "reports", "broken", "held", "power", "servers"])
       fs.mkdirSync(this.at(name), { recursive: true });
     for (const [name, script] of Object.entries(PROGRAMS))
       fs.writeFileSync(this.at(`bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -94,7 +100,7 @@ class Cloud {
       }),
     );
     for (const address of ["vip", "tunnel"]) this.write(address);
-    this.program = spawn("python3", [PROGRAM, this.at("config")], {
+    this.program = spawn("python3", ["-c", START, this.at("config")], {
       detached: true,
       env: {
         FOLDER: this.folder,
@@ -165,6 +171,16 @@ test("a host that this controller doesn't reach, but that reports to Nova, is le
   await until("a decision", () => cloud.said.includes("cmp1 doesn't answer here, but has just"));
   t.is(cloud.read("power/cmp1"), "on");
   fs.rmSync(cloud.at("reports/cmp1"));
+  await cloud.becomes("servers/one", "cmp2");
+});
+
+test("a host that is being installed keeps its power, until its hold is five minutes old", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" });
+  for (const file of ["held/cmp1", "silent/cmp1"]) cloud.write(file);
+  await cloud.looks(8);
+  t.deepEqual([cloud.read("power/cmp1"), cloud.read("servers/one")], ["on", "cmp1"]);
+  const old = new Date(Date.now() - 360_000);
+  fs.utimesSync(cloud.at("held/cmp1"), old, old);
   await cloud.becomes("servers/one", "cmp2");
 });
 

@@ -130,31 +130,27 @@ async function alert({ cloud }: Drill): Promise<string> {
   return `${receivers.map((each) => each.name).join(", ")} accepted the alert ${name}. Check that a person got it`;
 }
 
-function migrate({ cloud, login, say }: Drill): Promise<string> {
-  let result = "";
-  return login()
-    .then((api) =>
-      withGuests(api, "openstack-ha-drill", async (guests) => {
-        const guest = await guests.boot("server");
-        await guests.reached(guest);
-        const bootId = (): Promise<string> =>
-          eventually("the server's boot id", 120, () =>
-            guests.ssh(guest.floating, "cat /proc/sys/kernel/random/boot_id"),
-          );
-        const look = (): Promise<Json & NovaServer> =>
-          api.get("compute", `/servers/${guest.id}`, "server");
-        const [before, server] = [await bootId(), await look()];
-        const from = String(server["OS-EXT-SRV-ATTR:host"]);
-        say(`a server runs on ${from}`);
-        const began = Date.now();
-        await (await NovaHost.find(cloud, from, login)).move(server);
-        const seconds = Math.round((Date.now() - began) / 1000);
-        if ((await bootId()) !== before)
-          throw new Error(
-            "expected the server to keep running, got one that booted again. Fix: see nova-compute.log",
-          );
-        result = `it moved from ${from} to ${String((await look())["OS-EXT-SRV-ATTR:host"])} in ${seconds} s, and kept running`;
-      }),
-    )
-    .then(() => result);
+async function migrate({ cloud, login, say }: Drill): Promise<string> {
+  const api = await login();
+  return withGuests(api, "openstack-ha-drill", async (guests) => {
+    const guest = await guests.boot("server");
+    await guests.reached(guest);
+    const bootId = (): Promise<string> =>
+      eventually("the server's boot id", 120, () =>
+        guests.ssh(guest.floating, "cat /proc/sys/kernel/random/boot_id"),
+      );
+    const look = (): Promise<Json & NovaServer> =>
+      api.get("compute", `/servers/${guest.id}`, "server");
+    const [before, server] = [await bootId(), await look()];
+    const from = String(server["OS-EXT-SRV-ATTR:host"]);
+    say(`a server runs on ${from}`);
+    const began = Date.now();
+    await (await NovaHost.find(cloud, from, login)).move(server);
+    const seconds = Math.round((Date.now() - began) / 1000);
+    if ((await bootId()) !== before)
+      throw new Error(
+        "expected the server to keep running, got one that booted again. Fix: see nova-compute.log",
+      );
+    return `it moved from ${from} to ${String((await look())["OS-EXT-SRV-ATTR:host"])} in ${seconds} s, and kept running`;
+  });
 }

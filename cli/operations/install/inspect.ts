@@ -4,7 +4,7 @@ import { columns, plural, printable } from "../../../components/util/text";
 import { planHostEdit } from "../../project/stack-edit";
 import { programArguments } from "../../project/stack-file";
 import { writeProjectFile } from "../../project/stack-write";
-import { ask, knownHost } from "../../terminal";
+import { confirm, knownHost } from "../../terminal";
 import { type Facts, gib } from "./facts";
 import type { InstallOptions } from "./install";
 import { namedPorts, proposedDisks } from "./proposal";
@@ -50,8 +50,8 @@ export async function inspect(
   const running = targets
     .filter(({ identity, isBooted }) => !isBooted && identity!.isOn)
     .map(({ host }) => host.name);
-  const question = `Switch ${running.join(", ")} off, to boot the installer? It changes no disk. [y/N]`;
-  if (running.length > 0 && !yes && !(await ask(question, /^y(es)?$/i))) return false;
+  const question = `Switch ${running.join(", ")} off, to boot the installer? It changes no disk.`;
+  if (running.length > 0 && !yes && !(await confirm(question))) return false;
 
   await session.inInstallers(targets, serve, ({ host }, facts) => {
     session.say(

@@ -10,7 +10,7 @@ import { tar } from "../../../components/util/tar";
 import { columns, plural, printable } from "../../../components/util/text";
 import { planHostEdit } from "../../project/stack-edit";
 import { writeProjectFile } from "../../project/stack-write";
-import { ask, knownHost } from "../../terminal";
+import { ask, confirm, knownHost } from "../../terminal";
 import type { Disk, Facts } from "./facts";
 import { INSTALLED, systemFiles } from "./files";
 import { BOOT_SECONDS, build, Installer } from "./installer";
@@ -68,8 +68,8 @@ export async function install(
     console.error(
       "warning: the hosts get no name server, so apt finds no mirror by its name. Fix: set inventory.nameservers",
     );
-  const question = `Switch ${plural(targets.length, "server")} off, and erase these disks? [y/N]`;
-  if (!options.yes && !(await ask(question, /^y(es)?$/i))) return false;
+  const question = `Switch ${plural(targets.length, "server")} off, and erase these disks?`;
+  if (!options.yes && !(await confirm(question))) return false;
 
   const asked = new DataQuestions(options);
   await session.inInstallers(
