@@ -59,8 +59,8 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
     "release-configure stdin",
     "release-copy create",
   ],
-  // The power button, and the alert for a certificate's end.
-  inventory: ["base-configure stdin", "exporters-start stdin", ...stepsOf("prometheus")],
+  // The alert for a certificate's end.
+  inventory: ["exporters-start stdin", ...stepsOf("prometheus")],
 };
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
@@ -69,7 +69,9 @@ export function fixedSteps(recording: string): string[] {
   const removal = ["pacemaker-bootstrap stdin", "rabbitmq-start stdin"];
   // Each gateway sends with a MAC address of its own. Nothing restarts for that.
   const gateways = "ovn-chassis-start stdin";
-  return [...stepsOf(...FIXED), ...removal, gateways, ...(FIXED_IN[recording] ?? [])]
+  // Their checks, and the power button on bare metal.
+  const checks = ["base-configure stdin", "mariadb-start stdin"];
+  return [...stepsOf(...FIXED), ...removal, gateways, ...checks, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
