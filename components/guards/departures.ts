@@ -49,18 +49,22 @@ export async function depart(
   say: Say,
 ): Promise<void> {
   const deployed = state.resources.flatMap((each) => documentOf(each) ?? []);
-  const [controller] = presentHosts(hostsWith(cloud, "controller"));
+  const staying = presentHosts(hostsWith(cloud, "controller"));
   for (const { host, roles } of departing) {
     say(`${host.name} gives up the role ${roles.join(", ")}`);
     const services = servicesOf(cloud, { roles: builtRoles(host) }).filter(
       (each) => !servicesOf(cloud, host).includes(each),
     );
+    for (const { departure, name } of services)
+      if (departure?.takeOver)
+        for (const each of staying)
+          await run(cloud, each, { service: name, scripts: [departure.takeOver] });
     if (host.state !== "absent")
       await run(cloud, host, leaveTask(host, services, deployed, planned));
     const params = { address: host.addresses.management, host: host.name };
     for (const { departure, name } of services)
       if (departure?.forget)
-        await run(cloud, controller!, { service: name, scripts: [departure.forget], params });
+        await run(cloud, staying[0]!, { service: name, scripts: [departure.forget], params });
   }
 }
 

@@ -2,7 +2,11 @@
 # rabbitmq, depart: the cluster and its queues no longer count the host that has left.
 
 node=rabbit@$(param host)
-members=$(rabbitmqctl --quiet --formatter json cluster_status </dev/null | jq -r '.disk_nodes[]') ||
-  fail "expected RabbitMQ to list its nodes, got an error from rabbitmqctl cluster_status. Fix: see the log"
-forget() { rabbitmqctl --quiet forget_cluster_node "$node" </dev/null; }
-! grep -qxF "$node" <<<"$members" || change "forgot $node" wait_for 120 "RabbitMQ to forget $node" forget
+is_forgotten() {
+  local members
+  members=$(rabbitmqctl --quiet --formatter json cluster_status </dev/null | jq -er '.disk_nodes[]') || return 1
+  ! grep -qxF "$node" <<<"$members"
+}
+# A try that fails may have removed the node.
+forget() { rabbitmqctl --quiet forget_cluster_node "$node" </dev/null || is_forgotten; }
+is_forgotten || change "forgot $node" wait_for 120 "RabbitMQ to forget $node" forget

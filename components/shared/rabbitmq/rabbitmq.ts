@@ -99,7 +99,11 @@ export const rabbitmq: Service = {
   ],
   watched: { "rabbitmq-server.service": { seconds: 10, kill_if: [REJOIN, "disk-is-full"] } },
   check,
-  departure: { there: "rabbitmq/depart.sh", forget: "rabbitmq/forget.sh" },
+  departure: {
+    takeOver: "rabbitmq/take-over.sh",
+    there: "rabbitmq/depart.sh",
+    forget: "rabbitmq/forget.sh",
+  },
   stages: {
     configure: {
       content: ({ cloud, host }) => ({
