@@ -8,6 +8,7 @@ import {
   attempt,
   boot,
   bootId,
+  bootMedium,
   cable,
   cloud,
   diskFile,
@@ -22,7 +23,7 @@ import {
   stackText,
   withOptions,
 } from "./support/rack";
-import { once, stage, virsh } from "./support/suite";
+import { inFolder, once, stage, virsh } from "./support/suite";
 
 // From three empty UEFI machines to a cloud, as docs/install.md says. ../install tests the makers' BMCs.
 
@@ -277,4 +278,16 @@ stage("wipe leaves a host empty and off", async (t) => {
   await cloud("host wipe node1 --yes");
   t.is(virsh("domstate", "node1"), "shut off");
   for (const letter of ["a", "b"]) t.is(beginning(diskFile("node1", letter)), "");
+});
+
+stage("a server whose BMC has only IPMI is installed from a file", async (t) => {
+  const iso = inFolder("pool/node1.iso");
+  await withOptions({ "hosts.0.bmc.protocol": "ipmi" }, async () => {
+    t.regex((await attempt("host install node1 --yes")).stderr, /got IPMI.*--iso node1\.iso/);
+    await cloud(`host install node1 --iso ${iso}`);
+    bootMedium("node1", iso);
+    await eventually("its installer", 1200, () => cloud("host inspect node1 --yes"), 45_000);
+    t.regex(await cloud("host install node1 --yes"), /Take the medium out[^]*is installed/);
+  });
+  t.regex(await on("node1", "cat /proc/mdstat"), /\[UU\]/);
 });

@@ -139,6 +139,14 @@ export async function boot(host: string): Promise<void> {
   );
 }
 
+/** As with a USB stick. The firmware tries it after the disks. */
+export function bootMedium(host: string, iso: string): void {
+  const input = `<disk type="file" device="cdrom"><source file="${iso}"/><target dev="sdd" bus="scsi"/><boot order="9"/></disk>`;
+  fs.writeFileSync(`${iso}.xml`, input);
+  execFileSync("virsh", ["attach-device", "--config", `vm-metal-${host}`, `${iso}.xml`]);
+  virsh("start", host);
+}
+
 export async function shutDown(host: string): Promise<void> {
   await on(host, "systemd-run --quiet --on-active=1 systemctl poweroff");
   await eventually(`${host} off`, 300, () =>
