@@ -9,10 +9,13 @@ LOCK_SECONDS=$((630 * ${TIME_FACTOR:-1}))
 # with_restart_lock COMMAND...: only one controller restarts something at a time. Ceph's scripts define it for their hosts.
 with_restart_lock() { with_cluster_lock restart "$@"; }
 
+# A retired controller keeps Pacemaker's programs. It gets the file again with the role.
+outside_cluster() { ! command -v cibadmin >/dev/null || [[ -e ${STEP_STATE:-}/left-cluster && ! -e /etc/corosync/corosync.conf ]]; }
+
 # with_cluster_lock NAME COMMAND...: run it while no other controller runs anything under the same name. A check changes nothing and
 # needs no lock; a host outside the cluster shares nothing that a restart could take from the others.
 with_cluster_lock() {
-  if checking || ! command -v cibadmin >/dev/null; then
+  if checking || outside_cluster; then
     shift
     "$@"
     return

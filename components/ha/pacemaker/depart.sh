@@ -2,3 +2,4 @@
 # pacemaker, depart: this host has no old configuration to join the cluster with.
 
 emptied /var/lib/pacemaker/cib
+write_state left-cluster </dev/null
