@@ -298,8 +298,8 @@ export interface Service {
   readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
   /** What it needs when one of its hosts gives up the role. Its units stop there and its files go in any case. */
   readonly departure?: {
-    /** A script for each controller that stays, before that host stops anything. */
-    readonly takeOver?: string;
+    /** Scripts for each controller that stays, before that host stops anything. */
+    readonly takeOver?: Pick<StepContent, "params"> & { readonly scripts: readonly string[] };
     /** A script for that host, after the units have stopped. It deletes what would let the host join again with old data. */
     readonly there?: string;
     /** A script for a controller that stays. The parameters `host` and `address` name the host that has left. */

@@ -58,7 +58,7 @@ export async function depart(
     for (const { departure, name } of services)
       if (departure?.takeOver)
         for (const each of staying)
-          await run(cloud, each, { service: name, scripts: [departure.takeOver] });
+          await run(cloud, each, { service: name, ...departure.takeOver });
     if (host.state !== "absent")
       await run(cloud, host, leaveTask(host, services, deployed, planned));
     const params = { address: host.addresses.management, host: host.name };

@@ -2,8 +2,9 @@
 # The database: queries, accounts, and what a service does once for the whole cluster.
 
 # sql STATEMENTS [OPTION...]: on this host's Galera node, as its root account (over the socket, no password).
+# TLS adds nothing on the socket, and on a busy host its handshake can outlast the server's 10 s.
 sql() {
-  mariadb --batch --skip-column-names --skip-print-query-on-error --connect-timeout=$((5 * TIME_FACTOR)) "${@:2}" <<<"$1"
+  mariadb --skip-ssl --batch --skip-column-names --skip-print-query-on-error --connect-timeout=$((5 * TIME_FACTOR)) "${@:2}" <<<"$1"
 }
 
 # retry_transient_sql COMMAND...: one that writes to the database and may run twice. Galera rolls back (1213) what collides with a

@@ -7,6 +7,7 @@ import { collect } from "../../components/util/process";
 import { keptServer, tenant } from "../support/kept";
 import { printed } from "../support/lab";
 import { CONTROLLERS, site, untilRecovered } from "./support/lab";
+import { listen, received } from "./support/production";
 
 // drill fences each controller and migrates a server, and with backups and receivers tries those. support hides all secrets.
 
@@ -19,6 +20,7 @@ test.serial("a drill needs more than --yes while the cloud has servers", async (
 
 test.serial("the drill passes what the cloud has, and names what it lacks", async (t) => {
   const { backup, monitoring } = site.lab.cloud;
+  await listen();
   const onOutput = (data: Buffer): void => void process.stderr.write(data);
   const { status } = await collect(
     "./cloud",
@@ -36,6 +38,10 @@ test.serial("the drill passes what the cloud has, and names what it lacks", asyn
       ["Migrate a server", "passed"],
       ...CONTROLLERS.map((name) => [`Fence ${name}`, "passed"]),
     ],
+  );
+  t.deepEqual(
+    received.filter(({ labels }) => labels.alertname?.startsWith("Drill")).map(({ to }) => to),
+    monitoring.receivers.length > 0 ? ["/people"] : [],
   );
   t.is(status, page.includes("not set up") ? 1 : 0);
   await untilRecovered();

@@ -13,6 +13,9 @@ const added = [4, 5].map((n) => ({
   failureDomain: `rack${n}`,
 }));
 
+const fencingHistory = (): Promise<string> =>
+  site.on("ctl1", "stonith_admin --history '*' --verbose");
+
 async function members(): Promise<string[]> {
   const lines = await site.on(
     "ctl1",
@@ -30,6 +33,11 @@ test.serial("two controllers join a cloud with servers", async (t) => {
   await moveTo(site, await keptServer(site, await tenant(site)), "ctl3");
   await need({ hosts: [...hosts().filter(({ name }) => !/^ctl[45]$/.test(name)), ...added] });
   t.deepEqual(await members(), Array(6).fill("5"));
+  t.notRegex(await fencingHistory(), /ctl[45]/);
+  t.is(
+    await site.on("ctl5", "rabbitmqctl eval 'application:get_env(rabbit, quorum_cluster_size).'"),
+    "{ok,5}",
+  );
 });
 
 test.serial("two retire in one up, and the server on one of them runs on", async (t) => {
@@ -47,11 +55,12 @@ test.serial("two retire in one up, and the server on one of them runs on", async
 
   t.deepEqual(await members(), Array(6).fill("3"));
   t.is(await bootId(), before);
-  t.notRegex(await site.on("ctl1", "stonith_admin --history '*' --verbose"), /ctl[34]/);
+  t.notRegex(await fencingHistory(), /ctl[34]/);
   for (const host of ["ctl3", "ctl4"]) {
+    // The metadata proxies of a compute host are HAProxy too, so its unit tells them apart.
     t.notRegex(
-      await site.on(host, "ps -eo comm"),
-      /mariadbd|beam\.smp|corosync|haproxy|uwsgi|ovn-northd/,
+      await site.on(host, "ps -eo comm,unit:60"),
+      /mariadbd|beam\.smp|corosync|(haproxy|tls-proxy)\.service|uwsgi|ovn-northd/,
     );
     t.is(
       await site.on(

@@ -3,7 +3,24 @@
 
 mapfile -t members < <(param members)
 
+is_known() { cibadmin --query --xpath "//node_state[@uname='$1']" >/dev/null 2>&1; }
+
+# Pacemaker fences each node in Corosync's list that it has not seen, as soon as another one joins. But a new controller has never run
+# anything for this cluster, so it counts as shut down until it starts.
+expect_newcomers() {
+  local known name id
+  known=$(cibadmin --query --scope nodes 2>/dev/null) || return 0
+  while read -r name id; do
+    [[ $known != *" uname=\"$name\""* ]] || continue
+    # This fails if another controller was faster, so it never overwrites the state of a member.
+    cibadmin --create --scope status --xml-text \
+      "<node_state id=\"$id\" uname=\"$name\" in_ccm=\"0\" crmd=\"0\" join=\"down\" expected=\"down\"/>" 2>/dev/null || is_known "$name" ||
+      fail "expected Pacemaker to accept the new controller $name, got an error from cibadmin. Fix: see \`pcs status\`"
+  done < <(awk '$1 == "name:" { name = $2 } $1 == "nodeid:" { print name, $2 }' /etc/corosync/corosync.conf)
+}
+
 reload_corosync() {
+  expect_newcomers
   # Corosync takes new timers and keys while it runs: no restart, no failover.
   corosync-cfgtool -R >/dev/null || fail "expected Corosync to reload its configuration, got: $(unit_problem corosync)"
 }

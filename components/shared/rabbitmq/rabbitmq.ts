@@ -100,7 +100,7 @@ export const rabbitmq: Service = {
   watched: { "rabbitmq-server.service": { seconds: 10, kill_if: [REJOIN, "disk-is-full"] } },
   check,
   departure: {
-    takeOver: "rabbitmq/take-over.sh",
+    takeOver: { scripts: ["rabbitmq/take-over.sh"], params: { rejoin: REJOIN } },
     there: "rabbitmq/depart.sh",
     forget: "rabbitmq/forget.sh",
   },
@@ -183,6 +183,8 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
       "prometheus.tcp.ip": listenAddress(cloud, host),
       "prometheus.tcp.port": String(METRICS_PORT),
     }),
+    // By default a new queue has three copies, so it would not survive two failures.
+    ...(members.length > 3 && { "quorum_queue.initial_cluster_size": String(members.length) }),
     // Milliseconds between two looks for dead members. Until one is found, its queues have no leader.
     "raft.adaptive_failure_detector.poll_interval": String(timeoutsOf(cloud).rabbitPollMs),
     "vm_memory_high_watermark.absolute": `${cloud.rabbitmq.memoryHighWatermarkMiB}MiB`,
