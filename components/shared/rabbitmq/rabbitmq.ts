@@ -183,8 +183,6 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
       "prometheus.tcp.ip": listenAddress(cloud, host),
       "prometheus.tcp.port": String(METRICS_PORT),
     }),
-    // By default a new queue has three copies, so it would not survive two failures.
-    ...(members.length > 3 && { "quorum_queue.initial_cluster_size": String(members.length) }),
     // Milliseconds between two looks for dead members. Until one is found, its queues have no leader.
     "raft.adaptive_failure_detector.poll_interval": String(timeoutsOf(cloud).rabbitPollMs),
     "vm_memory_high_watermark.absolute": `${cloud.rabbitmq.memoryHighWatermarkMiB}MiB`,
@@ -202,9 +200,12 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
 
 function rabbitmqEnv(cloud: Cloud, host: Pick<Host, "name" | "addresses">): string {
   const { netTickSeconds, schedulers } = cloud.rabbitmq;
+  const members = hostsWith(cloud, "controller").length;
   const erlang = [
     // A node that lost power is noticed after this many seconds; the default is 60.
     `-kernel net_ticktime ${netTickSeconds}`,
+    // By default a new queue has three copies, and would not survive two failures. RabbitMQ 4.0 has no key for it in rabbitmq.conf.
+    ...(members > 3 ? [`-rabbit quorum_cluster_size ${members}`] : []),
     `-kernel inet_dist_use_interface {${host.addresses.management.split(".").join(",")}}`,
     // Idle schedulers sleep at once instead of spinning: hosts are shared with other services.
     "+sbwt none +sbwtdcpu none +sbwtdio none",
