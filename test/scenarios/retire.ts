@@ -31,9 +31,10 @@ for db in nb:Northbound sb:Southbound; do ovn-appctl -t /run/ovn/ovn$(echo $db |
 
 test.serial("two controllers join a cloud with servers", async (t) => {
   await moveTo(site, await keptServer(site, await tenant(site)), "ctl3");
+  const history = await fencingHistory();
   await need({ hosts: [...hosts().filter(({ name }) => !/^ctl[45]$/.test(name)), ...added] });
   t.deepEqual(await members(), Array(6).fill("5"));
-  t.notRegex(await fencingHistory(), /ctl[45]/);
+  t.is(await fencingHistory(), history);
   t.is(
     await site.on("ctl5", "rabbitmqctl eval 'application:get_env(rabbit, quorum_cluster_size).'"),
     "{ok,5}",
@@ -45,7 +46,7 @@ test.serial("two retire in one up, and the server on one of them runs on", async
   const server = await keptServer(site, guests);
   const bootId = (): Promise<string> =>
     guests.ssh(server.floating, "cat /proc/sys/kernel/random/boot_id");
-  const before = await bootId();
+  const [before, history] = [await bootId(), await fencingHistory()];
   await printed("host retire ctl4");
   t.regex(
     await printed("host retire ctl3 controller network"),
@@ -55,7 +56,7 @@ test.serial("two retire in one up, and the server on one of them runs on", async
 
   t.deepEqual(await members(), Array(6).fill("3"));
   t.is(await bootId(), before);
-  t.notRegex(await fencingHistory(), /ctl[34]/);
+  t.is(await fencingHistory(), history);
   for (const host of ["ctl3", "ctl4"]) {
     // The metadata proxies of a compute host are HAProxy too, so its unit tells them apart.
     t.notRegex(

@@ -14,8 +14,16 @@ units_disabled "${first[@]}" "${units[@]}"
 for unit in "${first[@]}" "${units[@]}"; do stopped "$unit"; done
 ((${#files[@]} == 0)) || change "removed ${#files[@]} files" rm -f -- "${files[@]}"
 systemctl daemon-reload
+
+# Debian's nova-compute wants rabbitmq-server, so its next start would start that too. If the role returns, its steps unmask the unit.
+is_wanted() {
+  local others
+  read -ra others <<<"$(systemctl show --property WantedBy --value "$1")"
+  ((${#others[@]})) && systemctl is-active --quiet "${others[@]}"
+}
 for unit in "${first[@]}" "${units[@]}"; do
   ! systemctl is-failed --quiet "$unit" || change "reset $unit" systemctl reset-failed "$unit"
+  ! is_wanted "$unit" || [[ $(systemctl is-enabled "$unit") == masked ]] || change "masked $unit" systemctl mask --quiet --now "$unit"
 done
 
 # emptied FOLDER: the folder itself may be a file system.
