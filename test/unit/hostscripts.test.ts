@@ -336,6 +336,24 @@ serial("a check reports a broker that is down, and nothing of its accounts", asy
   );
 });
 
+serial("a broker that is too busy to answer is not down, but one that hangs is", async (t) => {
+  const r = broker(t, true);
+  r.program("erl_call", "exit 124");
+  const verify = step({
+    step: { service: "rabbitmq", stage: "verify", host: "ctl2" },
+    script: `${r.usePrograms}${readScript("rabbitmq/verify.sh")}\n${readScript("lib/verify.sh")}`,
+  });
+  r.program("systemctl", "date +%N");
+  t.like(JSON.parse((await r.check(verify)).stdout), {
+    differences: [],
+    facts: ["warning: too busy to answer in time"],
+  });
+  r.program("systemctl", "echo 7");
+  t.like(JSON.parse((await r.check(verify)).stdout), {
+    differences: [{ found: "RabbitMQ does not answer on ctl2" }],
+  });
+});
+
 serial("a policy that another host's step takes away first is gone, and no error", async (t) => {
   const r = broker(t, true);
   const policies = [{ vhost: "/", name: "mine" }];

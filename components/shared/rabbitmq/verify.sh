@@ -16,21 +16,39 @@ in_node() {
   fi
 }
 
-# It prints nothing unless RabbitMQ has started.
+# It prints nothing unless RabbitMQ has started. Another node that is connected, and answers late, runs.
 node_status() {
   in_node <<'ERLANG'
 true = rabbit:is_running(),
-Running = rabbit_nodes:list_running(),
+Members = rabbit_nodes:list_members(),
+Answers = lists:zip(Members, erpc:multicall(Members, rabbit, is_running, [], 10000)),
+Running = [Node || {Node, {ok, true}} <- Answers],
+Busy = [Node || {Node, {error, {erpc, timeout}}} <- Answers, lists:member(Node, [node() | nodes()])],
 io:put_chars(rabbit_json:encode(#{
-  running_nodes => Running,
+  running_nodes => Running ++ Busy,
   partitions => length([Node || {Node, [_ | _]} <- rabbit_node_monitor:partitions(Running)]),
   alarms => length(rabbit_alarm:get_alarms())})).
 ERLANG
 }
 
+cpu_time() { systemctl show --property CPUUsageNSec --value rabbitmq-server.service; }
+
+# One that hangs uses no CPU time.
+is_busy() {
+  local before
+  before=$(cpu_time)
+  sleep 1
+  systemctl is-active --quiet rabbitmq-server.service && [[ $(cpu_time) != "$before" ]]
+}
+
 verify() {
-  local status
-  status=$(node_status 2>/dev/null) || true
+  local status code=0
+  status=$(node_status 2>/dev/null) || code=$?
+  # A step still waits for a real answer before the next node restarts.
+  if ((code == 124)) && checking && is_busy; then
+    echo "warning: too busy to answer in time"
+    return
+  fi
   [[ -n $status ]] || {
     echo "RabbitMQ does not answer on $STEP_HOST"
     return 1
