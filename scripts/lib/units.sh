@@ -104,7 +104,7 @@ note_start() {
   local unit=$1 ini
   write_state "started/$unit" <<<"$2"
   ini=$(uwsgi_ini "$unit" "${@:3}")
-  [[ -z $ini ]] || fingerprint "$ini" | write_state "started/$unit.uwsgi"
+  [[ -z $ini ]] || master_fingerprint "$ini" | write_state "started/$unit.uwsgi"
   rm -f "$(drain_file "$unit")"
 }
 
@@ -195,7 +195,7 @@ restart_units() {
       restart+=("$unit")
     elif is_edited "$unit" || has_newer_drop_in "$unit"; then
       restart+=("$unit") drain+=("$unit")
-    elif is_noted "$unit.uwsgi" "$(fingerprint "$ini")"; then
+    elif is_noted "$unit.uwsgi" "$(master_fingerprint "$ini")"; then
       reload+=("$unit")
     else
       reload_all+=("$unit") drain+=("$unit")
@@ -217,6 +217,13 @@ restart_units() {
 }
 
 # --- uWSGI ---------------------------------------------------------------------------------------
+
+# master_fingerprint INI: of what uWSGI's master reads. New workers would keep the patches that it has imported.
+master_fingerprint() {
+  local imported
+  mapfile -t imported < <(sed -n 's|^shared-pyimport = /|/|p' "$1")
+  fingerprint "$1" "${imported[@]}"
+}
 
 # uwsgi_ini UNIT FILE...: uWSGI's own file, which has the unit's name. Nothing if the unit runs something else.
 uwsgi_ini() {
