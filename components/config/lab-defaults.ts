@@ -1,18 +1,13 @@
 import { isMap, valueAt, withDefaults } from "./tree";
 
-/**
- * What a lab sets differently from real servers, and why. All other defaults hold everywhere. An option in
- * the stack file wins over both.
- */
-export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> = {
+/** What a lab sets differently from real servers, and why. All other defaults hold everywhere. An option in the stack file wins over both. */
+
+type Defaults = Readonly<Record<string, string | number | boolean>>;
+
+/** `lab.serverTimers` leaves these out. */
+const TIMERS: Defaults = {
   // No switch fails over there; lower values were unstable under load.
   "corosync.token": 500,
-  // Its database is small, and all hosts share one disk.
-  "galera.gcacheMiB": 128,
-  // All hosts share two cores.
-  "galera.applierThreads": 1,
-  // Its database is copied in seconds.
-  "galera.joinTimeoutSeconds": 300,
   // Its hosts boot together.
   "pacemaker.dcDeadtimeSeconds": 3,
   // Failovers are measured there.
@@ -25,12 +20,34 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "fencing.powerWaitSeconds": 0,
   // No switch fails over there.
   "fencing.silenceSeconds": 1,
-  // Its machine may allow only 20,000 open files to a process, and a connection takes two.
-  "haproxy.maxconn": 4000,
   // Failovers are measured there, and it has no switch or disk that pauses.
   "haproxy.interMs": 500,
   "haproxy.fall": 2,
   "timeouts.short": true,
+  // Failovers are measured there, and its OSDs are never busy for long. Less than the 6 s after which TCP gives up (tcp_retries2):
+  // Ceph then connects again, and the silence counts from then.
+  "ceph.heartbeatGraceSeconds": 5,
+  // Failovers are measured there.
+  "ceph.monitorLeaseSeconds": 2,
+  // Failovers are measured there.
+  "ceph.fastFailover": true,
+  // Its OSDs are never busy for long.
+  "ceph.adjustHeartbeatGrace": false,
+  // No switch fails over there, and failovers are measured.
+  "instanceHa.silentSeconds": 8,
+  // Its databases are small, and failovers are measured there.
+  "neutron.ovnElectionMs": 1000,
+};
+
+const OTHERS: Defaults = {
+  // Its database is small, and all hosts share one disk.
+  "galera.gcacheMiB": 128,
+  // All hosts share two cores.
+  "galera.applierThreads": 1,
+  // Its database is copied in seconds.
+  "galera.joinTimeoutSeconds": 300,
+  // Its machine may allow only 20,000 open files to a process, and a connection takes two.
+  "haproxy.maxconn": 4000,
   // All hosts share two cores, and requests at the same time would all be late.
   "keystone.threads": 1,
   // A login costs 0.02 s of CPU instead of 0.25 s.
@@ -41,30 +58,19 @@ export const LAB_DEFAULTS: Readonly<Record<string, string | number | boolean>> =
   "ceph.osdMemoryMiB": 896,
   // It has three small disks.
   "ceph.placementGroups": 8,
-  // Failovers are measured there, and its OSDs are never busy for long. Less than the 6 s after which TCP gives up (tcp_retries2):
-  // Ceph then connects again, and the silence counts from then.
-  "ceph.heartbeatGraceSeconds": 5,
-  // Failovers are measured there.
-  "ceph.monitorLeaseSeconds": 2,
-  // Failovers are measured there.
-  "ceph.fastFailover": true,
   // Its monitors are on the machine's own disk, with everything else.
   "ceph.monitorFreePercent": 5,
-  // Its OSDs are never busy for long.
-  "ceph.adjustHeartbeatGrace": false,
   // Its machine may lack KVM.
   "nova.virtType": "qemu",
   // Few clients use it, and each process takes memory.
   "nova.minApiProcesses": 1,
-  // No switch fails over there, and failovers are measured.
-  "instanceHa.silentSeconds": 8,
   // A container reports the whole machine's memory.
   "nova.reservedHostMemoryMiB": 512,
   // Its machine may lack the openvswitch kernel module.
   "neutron.datapath": "userspace",
-  // Its databases are small, and failovers are measured there.
-  "neutron.ovnElectionMs": 1000,
 };
+
+export const LAB_DEFAULTS: Defaults = { ...TIMERS, ...OTHERS };
 
 /** What `lab.slowMachine` sets differently from that. The checks of a lab at rest would leave little time for anything else. */
 export const SLOW_LAB_DEFAULTS: Readonly<Record<string, number>> = {
@@ -77,6 +83,7 @@ export const SLOW_LAB_DEFAULTS: Readonly<Record<string, number>> = {
 /** The options of a stack, with the lab's defaults filled in if it is one. */
 export function withLabDefaults(options: unknown): unknown {
   if (!isMap(options) || (options.backend ?? "lab") !== "lab") return options;
+  if (valueAt(options, ["lab", "serverTimers"]) === true) return withDefaults(options, OTHERS);
   const defaults = {
     ...LAB_DEFAULTS,
     ...(valueAt(options, ["lab", "slowMachine"]) === true && SLOW_LAB_DEFAULTS),

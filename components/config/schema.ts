@@ -480,6 +480,9 @@ const lab = z
     slowMachine: flag(false).describe(
       "Whether the lab checks less often and waits longer, which leaves more of slow processors. If it is left out, a new lab measures its machine and keeps the result. Default false in older labs.",
     ),
+    serverTimers: flag(false).describe(
+      "Whether the lab waits as long for a silent host or daemon as real servers do, whatever `lab.slowMachine` says. Its failovers then take as long as theirs. Default false.",
+    ),
     uplink: flag(false).describe(
       "Whether servers (VMs) reach other networks through this machine, by NAT. They also need `neutron.nameservers`. Default false.",
     ),

@@ -76,6 +76,16 @@ test("an option that is removed goes back to what the cloud began with", (t) => 
   t.deepEqual(cloudIn(state, dev), first);
 });
 
+test("a lab can have the timers of real servers, also on a slow machine, and stays small", (t) => {
+  t.like(cloudIn(EMPTY, { ...dev, lab: { serverTimers: true, slowMachine: true } }), {
+    timeFactor: 1,
+    timeouts: { short: false },
+    corosync: { token: 3000 },
+    ceph: { heartbeatGraceSeconds: 20, osdMemoryMiB: 896 },
+    instanceHa: { silentSeconds: 60 },
+  });
+});
+
 test("a slow machine changes a lab's timers, except those that the stack sets", (t) => {
   const slow = cloudIn(EMPTY, { ...dev, lab: { slowMachine: true }, corosync: { token: 700 } });
   t.like(slow, { timeFactor: 3, corosync: { token: 700 }, haproxy: { interMs: 2000, fall: 2 } });
