@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """Answer HTTP 200 while the local Galera node can take writes, 503 while it can't, with the reason in the body.
 
-Usage: galera-check.py ADDRESS PORT SECONDS
+Usage: galera-check.py ADDRESS PORT SECONDS VIP
 
 HAProxy asks this on every controller, from every controller, several times a second: one connection to the server is
 kept open, and an answer is used again for REUSE seconds. It logs in over the socket as the account it runs as (mysql).
 
-HAProxy gets 200 only from the elected writer, and 409 from the other healthy nodes.
+HAProxy gets 200 only from the elected writer, and 409 from the other healthy nodes. Another member that asks for /disk gets 200 only
+while this one's disk answers too.
 """
 
 import os
@@ -17,10 +18,12 @@ import time
 from concurrent import futures
 
 import pymysql
-from galera_writer import PROXY, Election
+from galera_disk import Disk
+from galera_writer import PROXY, Election, members
 
+TIME_FACTOR = int(os.environ.get("TIME_FACTOR", "1"))
 # A failover waits for it, so it stays below the time that Galera needs to notice one.
-REUSE = min(2.0, 0.2 * int(os.environ.get("TIME_FACTOR", "1")))
+REUSE = min(2.0, 0.2 * TIME_FACTOR)
 # Seconds after which a server that does not answer counts as down. HAProxy then cuts all sessions, so a busy disk must not look like
 # that.
 TIMEOUT = float(sys.argv[3])
@@ -74,7 +77,7 @@ class Voter:
 
     def __init__(self) -> None:
         self.connection: pymysql.Connection | None = None
-        self.election = Election(self.query, int(sys.argv[2]), TIMEOUT)
+        self.election = Election(self.query, int(sys.argv[2]), TIMEOUT, sys.argv[4])
         self.problem = ""
 
     def query(self, statement: str, *arguments: object) -> list[tuple]:
@@ -98,22 +101,31 @@ class Voter:
             self.problem = str(error)
 
 
+def others_can_go_on() -> bool:
+    """If the disks of most members hang, as on shared storage, it is better to wait for them."""
+    others = [address for address in members().values() if address != sys.argv[1]]
+    return 2 * sum(bool(VOTER.election.serves(address, "/disk")) for address in others) > len(others) + 1
+
+
 NODE = Node()
 VOTER = Voter()
+# Linux gives a SCSI or NVMe command 30 s.
+DISK = Disk(30 * TIME_FACTOR, others_can_go_on)
 
 
 class Handler(socketserver.StreamRequestHandler):
     timeout = 5
 
     def handle(self):
-        # HAProxy sends one small request a connection; its path does not matter.
+        # HAProxy sends one small request a connection.
+        is_for_disk = self.rfile.readline(4096).startswith(b"GET /disk ")
         is_proxy = False
         while line := self.rfile.readline(4096).strip():
             is_proxy |= line.lower() == f"user-agent: {PROXY}".encode()
-        good, reason = NODE.healthy()
+        good, reason = (False, "its disk doesn't answer") if is_for_disk and DISK.is_slow else NODE.healthy()
         body = (reason + "\n").encode()
         status = "200 OK" if good else "503 Service Unavailable"
-        if good and is_proxy and not VOTER.election.is_won:
+        if good and is_proxy and not is_for_disk and not VOTER.election.is_won:
             status = "409 Not The Writer"
         self.wfile.write(
             f"HTTP/1.1 {status}\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n".encode() + body
@@ -139,6 +151,7 @@ if __name__ == "__main__":
         # First, so that a writer whose daemon restarts never denies it.
         VOTER.vote()
         threading.Thread(target=server.serve_forever, daemon=True).start()
+        threading.Thread(target=DISK.watch, daemon=True).start()
         while True:
             time.sleep(REUSE)
             VOTER.vote()

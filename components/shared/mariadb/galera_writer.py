@@ -1,6 +1,7 @@
 """Elect the one member of Galera that takes the writes, and keep it for as long as it works.
 
-Its name is a row in the database. Only a majority can change the row, and of two claims at once Galera commits one.
+Its name is a row in the database. Only a majority can change the row, and of two claims at once Galera commits one. A writer works only
+if the HAProxy with the VIP reaches it.
 """
 
 import http.client
@@ -21,11 +22,15 @@ MEMBERS = Path("/etc/mysql/openstack-ha-members.json")
 ASK_EVERY = 1.0
 
 
+def members() -> dict[str, str]:
+    return dict(json.loads(MEMBERS.read_text(encoding="utf-8")))
+
+
 class Election:
     """One member's part in it."""
 
-    def __init__(self, query: Query, port: int, timeout: float) -> None:
-        self.query, self.port, self.timeout = query, port, timeout
+    def __init__(self, query: Query, port: int, timeout: float, vip: str) -> None:
+        self.query, self.port, self.timeout, self.vip = query, port, timeout, vip
         self.is_won = False
         # The row as last read: None before the first time, empty before the first election.
         self.writer: str | None = None
@@ -63,13 +68,13 @@ class Election:
         waited = time.monotonic() - self.last_served
         if writer in present and waited < ASK_EVERY:
             return False
-        addresses: dict[str, str] = dict(json.loads(MEMBERS.read_text(encoding="utf-8")))
+        addresses = members()
         names = [name for name in addresses if name in present]
         if me not in names:
             return False
         earlier = names[: names.index(me)]
         # A member of a release without elections takes the writes if it is HAProxy's first.
-        if any(name in names and self.serves(addresses[name]) for name in [writer, *earlier]):
+        if self.is_served([addresses[name] for name in [writer, *earlier] if name in names], writer in names):
             self.last_served = time.monotonic()
             return False
         # Long enough for a restart of another member's daemon.
@@ -78,11 +83,26 @@ class Election:
             return waited >= len(earlier) * patience
         return writer not in present or waited >= patience
 
-    def serves(self, address: str) -> bool:
+    def is_served(self, addresses: list[str], first_is_writer: bool) -> bool:
+        """Where this member and the VIP's HAProxy differ, HAProxy is right. One of an older release doesn't answer."""
+        for index, address in enumerate(addresses):
+            serves = self.serves(address)
+            if serves:
+                return self.serves(self.vip) is not False
+            if serves is None and index == 0 and first_is_writer and self.serves(self.vip):
+                return True
+        return False
+
+    def serves(self, address: str, path: str = "/") -> bool | None:
+        """None if there is no connection."""
         # The kernel of a busy host still connects at once. A dead host must not hold up the election.
         connection = http.client.HTTPConnection(address, self.port, timeout=self.timeout / 5)
         try:
-            connection.request("GET", "/", headers={"User-Agent": PROXY})
+            connection.connect()
+        except OSError:
+            return None
+        try:
+            connection.request("GET", path, headers={"User-Agent": PROXY})
             connection.sock.settimeout(self.timeout)
             return connection.getresponse().status == http.HTTPStatus.OK
         except (OSError, http.client.HTTPException):

@@ -19,6 +19,7 @@ import { galeraTls, MARIADB_CERTIFICATES, mariadbTlsFiles, serverTls } from "./t
 
 const CHECK_PORT = 9200;
 const ELECTION = "/usr/local/lib/openstack-ha/galera_writer.py";
+const DISK_WATCH = "/usr/local/lib/openstack-ha/galera_disk.py";
 
 /** This node is synced and could take writes. */
 const check: Check = (_cloud, host) => ({
@@ -90,7 +91,12 @@ export const mariadb: Service = {
     },
     {
       stage: "configure",
-      files: ["/usr/local/lib/openstack-ha/galera-check.py", ELECTION, unitPath("galera-check")],
+      files: [
+        "/usr/local/lib/openstack-ha/galera-check.py",
+        DISK_WATCH,
+        ELECTION,
+        unitPath("galera-check"),
+      ],
       how: "restarts",
       what: "the health check that HAProxy asks",
       turns: true,
@@ -158,6 +164,7 @@ function mariadbFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Ser
         hostsWith(cloud, "controller").map(({ name, addresses }) => [name, addresses.management]),
       ),
     },
+    [DISK_WATCH]: { content: scriptFile("mariadb/galera_disk.py") },
     [ELECTION]: { content: scriptFile("mariadb/galera_writer.py") },
     [unitPath("galera-check")]: { content: checkUnit(cloud, host) },
     "/usr/local/lib/openstack-ha/galera-check.py": {
@@ -245,7 +252,7 @@ function checkUnit(cloud: Cloud, host: Pick<Host, "addresses">): string {
   const seconds = timeoutsOf(cloud).databaseCheckSeconds - 0.5;
   return programUnit(
     "Health of the Galera node, over HTTP for HAProxy",
-    `/usr/local/lib/openstack-ha/galera-check.py ${host.addresses.management} ${CHECK_PORT} ${seconds}`,
+    `/usr/local/lib/openstack-ha/galera-check.py ${host.addresses.management} ${CHECK_PORT} ${seconds} ${cloud.vips.internal}`,
     "User=mysql",
     // If the host dies during a check, HAProxy waits for the answer. So checks have to be short.
     URGENT,
