@@ -10,7 +10,8 @@ test("nova-compute drops the requests for a server that has left, and no others"
     image.close();
   });
   image.must("cat >/tmp/program.py", scriptFile("nova-compute/nova-compute.py"));
-  image.must("cat >/tmp/ceph_snapshots.py", scriptFile("nova-compute/ceph_snapshots.py"));
+  for (const name of ["ceph_snapshots.py", "live_copies.py"])
+    image.must(`cat >/tmp/${name}`, scriptFile(`nova-compute/${name}`));
   const said = image.must(
     "PYTHONPATH=/tmp python3 - /tmp/program.py",
     fs.readFileSync(path.join(__dirname, "old_requests.py"), "utf8"),

@@ -56,6 +56,12 @@ export async function vipHolder({ cloud, stack }: Lab): Promise<string> {
   throw new Error("no controller reports which host holds the public VIP");
 }
 
+/** How many hosts run the server: all processes of a lab are on this machine, each host's in a cgroup. */
+export async function hostsRunning({ id }: { readonly id: string }): Promise<number> {
+  const command = `for pid in $(pgrep ^qemu-system); do grep -qzxF "$0" "/proc/$pid/cmdline" && grep ^0::/osha- "/proc/$pid/cgroup"; done 2>/dev/null | cut -d/ -f3 | sort -u | wc -l`;
+  return Number((await collect("sh", ["-c", command, id])).stdout);
+}
+
 /** Off as a cut cable does it: the container's processes are gone at once. */
 export function power({ stack }: Lab, state: "off" | "on", host: string): Promise<string> {
   return run(scriptPath("lab/lab"), ["power", stack, state, host], 60);

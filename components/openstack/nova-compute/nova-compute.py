@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Start nova-compute, with three changes for servers (VMs) that move.
+"""Start nova-compute, with four changes for servers (VMs) that move.
 
 A request waits in RabbitMQ until its host is back. By then the server can be on another host. Nova would start it a second time with the
 same disk, record it as stopped, or take its ports and volumes away. Such requests are dropped.
@@ -7,6 +7,8 @@ same disk, record it as stopped, or take its ports and volumes away. Such reques
 Nova boots every server that it evacuates, and then cuts the power of one that has to be stopped. Here that one doesn't boot.
 
 A resize to a host that keeps disks in another way would give the server a new disk from its image. Here that host refuses it.
+
+A live migration whose source dies leaves no second copy: see live_copies.py.
 """
 
 import json
@@ -16,6 +18,7 @@ import sys
 # First: it patches Python's threads.
 from nova.cmd import compute
 
+import live_copies
 from nova import exception, rpc, version
 
 LOG = logging.getLogger("nova.openstack_ha")
@@ -105,5 +108,6 @@ if int(version.version_string().split(".")[0]) < 33:
     import ceph_snapshots
 
     ceph_snapshots.install()
+live_copies.install()
 rpc.get_server = get_guarded_server
 sys.exit(compute.main())

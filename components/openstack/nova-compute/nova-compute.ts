@@ -34,6 +34,7 @@ import { cipherFile, migrationTls, QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
+const LIVE_COPIES = "/usr/local/lib/openstack-ha/live_copies.py";
 const SNAPSHOTS = "/usr/local/lib/openstack-ha/ceph_snapshots.py";
 /** With this key nova (resize) and libvirt (live migration) log in as nova on the other compute hosts. */
 const MIGRATION_KEY = "/var/lib/nova/.ssh/id_ed25519";
@@ -166,6 +167,7 @@ export const novaCompute: Service = {
         `${OWN_FOLDER}/*`,
         "/etc/systemd/system/nova-compute.service.d/*",
         MIGRATION_KEY,
+        LIVE_COPIES,
         PROGRAM,
         SNAPSHOTS,
         ...boundedPaths("libvirtd"),
@@ -266,6 +268,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
     [GUESTS]: { content: GUESTS_AT_SHUTDOWN },
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
+    [LIVE_COPIES]: { content: scriptFile("nova-compute/live_copies.py") },
     [PROGRAM]: pythonProgram(cloud, "nova-compute/nova-compute.py"),
     ...(!hasEnvironment(cloud) && {
       [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
@@ -279,6 +282,7 @@ function novaComputeFiles(target: Target): ServiceFiles {
         checksPatches(
           cloud,
           "nova-compute",
+          "live_copies",
           ...(hasEnvironment(cloud) ? [] : ["ceph_snapshots"]),
           "fail_builds",
         ),
