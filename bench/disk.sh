@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# A lab's hosts share this machine's disk. To fill the disk of one host, give it a small one first.
+# A lab's hosts share this machine's disk. To fill or freeze the disk of one host, give it a small one first.
 #
 #   disk.sh LAB HOST own|shared     move its files to a disk of its own, or back. It loses power meanwhile
-#   disk.sh LAB HOST fill|free
+#   disk.sh LAB HOST fill|free|freeze|thaw
 set -euo pipefail
 # shellcheck source=../scripts/lab/lib.sh
-. scripts/lab/lib.sh
+. "$(dirname "$0")/../scripts/lab/lib.sh"
 # shellcheck source=../scripts/lab/power.sh
-. scripts/lab/power.sh
+. "$(dirname "$0")/../scripts/lab/power.sh"
 use_lab "$1"
 use_cgroup2
 host=$2
@@ -45,4 +45,6 @@ case $3 in
   # It fails, and keeps what it got.
   fill) fallocate --length 1T "$disk/filler" 2>/dev/null || (($(stat -fc %a "$disk") < 256)) ;;
   free) rm -f "$disk/filler" ;;
+  freeze) fsfreeze --freeze "$disk" ;;
+  thaw) fsfreeze --unfreeze "$disk" ;;
 esac
