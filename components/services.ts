@@ -2,6 +2,7 @@ import type { Catalogue } from "./config/catalogue";
 import type { Purposes } from "./core/catalogue";
 import { extensible } from "./engine/extensions";
 import { acme } from "./ha/acme/acme";
+import { afterFencing } from "./ha/after-fencing/after-fencing";
 import { haproxy } from "./ha/haproxy/haproxy";
 import { options as haproxyOptions } from "./ha/haproxy/options";
 import { options as pacemakerOptions } from "./ha/pacemaker/options";
@@ -91,6 +92,7 @@ const ALL = {
   pacemaker,
   "tls-proxy": tlsProxy,
   haproxy,
+  "after-fencing": afterFencing,
   mariadb,
   rabbitmq,
   memcached,

@@ -296,6 +296,8 @@ export interface Service {
   readonly extraPackages?: (target: Installed) => readonly string[];
   /** Its stages after `install`, in the order in which they run. */
   readonly stages: Partial<Readonly<Record<Stage, StagePlan>>>;
+  /** A program for each of its hosts, when Pacemaker has fenced a controller. It gets that one's name, and must not harm one that runs. */
+  readonly afterFencing?: string | undefined;
   /** What it needs when one of its hosts gives up the role. Its units stop there and its files go in any case. */
   readonly departure?: {
     /** Scripts for each controller that stays, before that host stops anything. */

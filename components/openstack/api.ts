@@ -67,6 +67,7 @@ export interface ApiServiceArgs {
   readonly memoryMiB: number;
   readonly tempest?: Service["tempest"];
   readonly operations?: Service["operations"];
+  readonly afterFencing?: string;
   readonly packages: readonly string[];
   readonly disabled?: readonly string[];
   readonly needs?: Service["needs"];
@@ -246,6 +247,7 @@ export function apiService(args: ApiServiceArgs): Service {
     }),
     tempest: args.tempest,
     operations: args.operations,
+    afterFencing: args.afterFencing,
     ...(args.fromDebian
       ? { fromDebian: true }
       : {

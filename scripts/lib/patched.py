@@ -26,6 +26,23 @@ RELIES_ON = {
             *(f"def {name}(self, context," for name in ("attach_volume", "detach_interface", "detach_volume")),
         ],
     },
+    "live_copies": {
+        "nova/service.py": ["class Service(", "def start(self)", "self.manager.init_host("],
+        "nova/volume/cinder.py": ["def cinderclient(context, microversion=None", "def attachment_delete(self, context, attachment_id)"],
+        "nova/compute/manager.py": [
+            "messaging.Target(version='6.",
+            "def _init_instance(self, context, instance)",
+            "self._init_instance(context, instance)",
+            "def _do_rebuild_instance(self, context, instance,",
+            "self._do_rebuild_instance(context, instance,",
+            "def _destroy_evacuated_instances(self, context, node_cache)",
+            "return evacuations",
+            "def _get_power_state(self, instance)",
+            "def _set_instance_obj_error_state(self, instance, clean_task_state=False)",
+            "def get_instance_diagnostics(self, context, instance)",
+            "def rollback_live_migration_at_destination(self, context, instance, destroy_disks, migrate_data)",
+        ],
+    },
     "ceph_snapshots": {
         "nova/image/glance.py": [
             "class GlanceImageServiceV2",
@@ -56,6 +73,10 @@ RELIES_ON = {
         ],
     },
     "neutron_ring": {
+        "neutron/common/ovn/hash_ring_manager.py": [
+            "def _load_hash_ring(self, refresh=False)",
+            "self._last_time_loaded = timeutils.utcnow()",
+        ],
         "neutron/db/ovn_hash_ring_db.py": [
             "def add_node(context, group_name, node_uuid, created_at=None)",
             "def remove_node_by_uuid(context, node_uuid)",

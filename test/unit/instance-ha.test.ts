@@ -366,3 +366,14 @@ test("a controller's servers move only after Pacemaker has really fenced it", as
   await until("the end of the evacuation", () => cloud.read("cmp1.service").includes("evacuated"));
   t.deepEqual([cloud.read("actions"), cloud.read("power/cmp1")], ["evacuate one", "untouched"]);
 });
+
+test("a controller that Pacemaker has fenced is evacuated without a wait for its silence", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" }, { controller: "cmp1", silentSeconds: 3600 });
+  cloud.write("fenced", "1000");
+  cloud.write("ran-until", "1030");
+  cloud.write("silent/cmp1");
+  await cloud.looks(5);
+  t.is(cloud.read("servers/one"), "cmp1");
+  cloud.write("fenced", "2000");
+  await cloud.becomes("servers/one", "cmp2");
+});

@@ -737,6 +737,9 @@ test.serial(
     t.deepEqual(
       changed.filter((name) => name.endsWith("-new")),
       [
+        "after-fencing-configure-new",
+        "after-fencing-install-new",
+        "after-fencing-start-new",
         "base-configure-new",
         "base-install-new",
         "base-runner-new",
@@ -761,6 +764,9 @@ test.serial(
       ],
     );
     t.deepEqual(grouped(changed.filter((name) => !name.endsWith("-new"))), [
+      // The controllers pass a fencing on to it.
+      "after-fencing-configure-ctl*",
+      "after-fencing-start-ctl*",
       "base-configure-*",
       // Four storage hosts have three monitors, as three have. Ceph's clients wait for all of them.
       "ceph-bootstrap-*",
@@ -789,6 +795,8 @@ test.serial("the first guests' hosts leave what controllers alone have as it is"
   t.deepEqual(
     [...new Set(changed.map((name) => name.replace(/-ctl\d$/, "")))],
     [
+      "after-fencing-configure",
+      "after-fencing-start",
       "base-configure",
       "base-secrets",
       "haproxy-configure",
@@ -977,8 +985,9 @@ test.serial(
           ["neutron", "/etc/neutron/plugins/ml2/ml2_conf.ini"],
           ["nova-compute", "/etc/ssh/ssh_known_hosts"],
         ] as const) {
-          const contents = of(service, "configure").map(
-            ({ document }) => document.files![file]!.content,
+          // Each HAProxy has to know which of the peers it is.
+          const contents = of(service, "configure").map(({ document }) =>
+            document.files![file]!.content.replace(/localpeer .*|^peers [^]*?table /gm, ""),
           );
           assert(new Set(contents).size <= 1, `${file} is the same everywhere`);
         }

@@ -71,6 +71,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "tls.acme.directory",
       "tls.acme.dns",
       "tls.acme.variables",
+      "lab.serverTimers",
       "fencing.method",
       "ceph.encrypt",
       "instanceHa.enabled",
@@ -222,6 +223,8 @@ test("a unit is started again for each file that its configure step writes", (t)
                 file,
               ),
           )
+          // Each fencing starts these.
+          .filter((file) => !/\/after-fencing[./]|@\.service$/.test(file))
           // Each new QEMU reads it.
           .filter((file) => file !== "/etc/gnutls/config")
           // Certificates and limits are loaded without a restart.
@@ -306,7 +309,7 @@ test("a section of a unit has only what systemd reads there", (t) => {
     const sections = sectionsOf(content);
     t.deepEqual(
       [...sections.keys()].filter(
-        (name) => !["Unit", "Service", "Timer", "Install"].includes(name),
+        (name) => !["Unit", "Service", "Socket", "Timer", "Install"].includes(name),
       ),
       [],
       `${host}:${file}`,

@@ -20,6 +20,7 @@ import {
   sorter,
   tellOfTls,
 } from "./tls";
+import { localPeer, noteWaiting, peers, PEERS_PORT } from "./waiting";
 
 /** Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 const AWAIT_WRITER = "/etc/haproxy/await-writer.lua";
@@ -72,7 +73,7 @@ export const haproxy: Service = {
   operations,
   packages: ["haproxy"],
   disabled: ["haproxy.service"],
-  ports: [],
+  ports: [PEERS_PORT],
   watched: { "haproxy.service": { seconds: 1.5, url: hostUrl(...ALIVE, "/") } },
   impacts: [
     {
@@ -149,13 +150,17 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       listen(cloud, host, service, frontend, routes(cloud, services, frontend)),
       ...(frontend.transfers ? [transfers(cloud, host, service, frontend)] : []),
       ...(frontend.singleWriter
-        ? serversOf(cloud, service).map((server) => relay(cloud, frontend, server))
+        ? [
+            ...serversOf(cloud, service).map((server) => relay(cloud, frontend, server)),
+            reachesWriter(cloud, frontend),
+          ]
         : []),
     ]),
   );
   return `${[
     MANAGED,
     section("global", [
+      ...localPeer(cloud, host),
       "log /dev/log local0",
       `lua-load ${AWAIT_WRITER}`,
       `maxconn ${haproxy.maxconn}`,
@@ -181,6 +186,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       `timeout server ${answerTimeout(cloud)}`,
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
+    ...peers(cloud, host),
     section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
     ...(cloud.monitoring.enabled
       ? [section("frontend metrics", metricsFrontend(cloud, host))]
@@ -235,6 +241,7 @@ function listen(
       ? [
           "option forwardfor",
           ...(frontend.behind ? [] : REQUEST_IDS),
+          ...noteWaiting(cloud, frontend),
           ...(frontend.password
             ? [`http-request auth realm ${frontend.name} unless { http_auth(${frontend.name}) }`]
             : []),
@@ -303,6 +310,17 @@ function awaitWriter(cloud: Cloud): string[] {
     "tcp-request content reject unless { var(txn.has_writer) -m found }",
     "default-server rise 1",
   ];
+}
+
+/** The members ask the HAProxy that has the VIP, and elect another writer if it reaches none. */
+function reachesWriter({ vips }: Cloud, { checkPort, name }: Frontend): string {
+  return section(`frontend ${name}-writer`, [
+    "mode http",
+    `bind ${vips.internal}:${checkPort!}`,
+    "no log",
+    "monitor-uri /",
+    `monitor fail if { nbsrv(${name}) eq 0 }`,
+  ]);
 }
 
 /**

@@ -338,8 +338,10 @@ class Watch:
         for name in [name for name, each in self.rescues.items() if each.done()]:
             if error := self.rescues.pop(name).exception():
                 log(f"{name}: {type(error).__name__}: {error}")
-        dead = [name for name, count in self.looks.items() if (count >= limit or name in diskless) and name not in self.rescues]
-        dead = [name for name in dead if not is_being_installed(name)]
+        # A controller that Pacemaker has switched off is not just slow.
+        fenced = {name for name in gone if "cluster" in hosts[name] and self.looks[name] > 0 and cluster_host.is_fenced(name)}
+        dead = [name for name, count in self.looks.items() if count >= limit or name in diskless | fenced]
+        dead = [name for name in dead if name not in self.rescues and not is_being_installed(name)]
         new = [name for name, count in self.looks.items() if count == 1]
         if not dead and not new and time.monotonic() < self.asked + 10:
             return
@@ -361,7 +363,7 @@ class Watch:
         for name in [name for name in dead if name in services and in_service(services[name])]:
             report = services[name].updated_at
             # To disable a service counts as a report.
-            if name in diskless or report == self.reports.get(name) or services[name].disabled_reason in (EVACUATING, NOT_FENCED):
+            if name in diskless | fenced or report == self.reports.get(name) or services[name].disabled_reason in (EVACUATING, NOT_FENCED):
                 left.append(name)
             else:
                 log(f"{name} doesn't answer here, but has just reported to Nova: nothing is done")

@@ -35,6 +35,7 @@ export const neutron: Service = apiService({
     backup: { tables: ["neutron.networks", "neutron.ports"] },
     notices: { script: "neutron/notices.sh" },
   },
+  afterFencing: "neutron/fenced.sh",
   tempest,
   packages: ["neutron-api", "neutron-ovn-maintenance-worker", "neutron-periodic-workers"],
   // An earlier version started it.

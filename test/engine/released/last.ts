@@ -13,6 +13,9 @@ const EXPECTED: readonly RegExp[] = [
   /^update lab-machine (create|environment|create,environment)$/,
 ];
 
+/** A new service of all clouds, which has no daemon: its component, and its steps on the controllers. */
+const NEW_SERVICE = /^(?:create |new urn:\S+::)after-fencing(?:-(?:install|configure|start)-\S+)?$/;
+
 /** These steps restart daemons, so no entry above can excuse them. */
 const RESTARTING = /-(configure|start)-/;
 
@@ -24,7 +27,7 @@ export function differences(previewed: Previewed): string[] {
     ...otherUrns(previewed),
     ...changes(previewed).filter((line) => !isExpected(line)),
     ...losses(previewed),
-  ];
+  ].filter((line) => !NEW_SERVICE.test(line));
 }
 
 /** The services whose files a fix has changed in all clouds, each with the reason. A new release empties these lists too. */
@@ -35,12 +38,18 @@ const FIXED = [
   "cinder",
   // Uploads from the dashboard.
   "glance",
+  // It shares its waiting clients, and tells Galera's members whether it reaches their writer.
+  "haproxy",
   // A login in any domain.
   "horizon",
   // Notices follow a certificate's lifetime.
   "housekeeping",
   // It leaves a host alone that is being installed.
   "instance-ha",
+  // Its check looks at the disk, and asks HAProxy. The database doesn't restart.
+  "mariadb",
+  // It reads OVN's hash ring sooner.
+  "neutron",
   // Live migration on real servers.
   "nova-compute",
   // Its fence agents leave a host alone that is being installed. Nothing restarts for them.
@@ -55,7 +64,7 @@ const stepsOf = (...services: readonly string[]): string[] =>
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
   // The lock file of 2026.1 has security fixes.
   init: [
-    ...stepsOf("keystone", "neutron", "neutron-metadata", "nova", "placement"),
+    ...stepsOf("keystone", "neutron-metadata", "nova", "placement"),
     "release-configure stdin",
     "release-copy create",
   ],
@@ -69,9 +78,9 @@ export function fixedSteps(recording: string): string[] {
   const removal = ["pacemaker-bootstrap stdin", "rabbitmq-start stdin"];
   // Each gateway sends with a MAC address of its own. Nothing restarts for that.
   const gateways = "ovn-chassis-start stdin";
-  // Their checks, and the power button on bare metal.
-  const checks = ["base-configure stdin", "mariadb-start stdin"];
-  return [...stepsOf(...FIXED), ...removal, gateways, ...checks, ...(FIXED_IN[recording] ?? [])]
+  // Its check, new ports, and the power button on bare metal.
+  const base = "base-configure stdin";
+  return [...stepsOf(...FIXED), ...removal, gateways, base, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
