@@ -1,6 +1,9 @@
+import type { IncomingMessage } from "node:http";
+import type { Readable } from "node:stream";
+import { text as textOf } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { stretched } from "../core/time";
-import { fetchTrusting } from "./https";
+import { fetchTrusting, streamed } from "./https";
 
 /** A small client of the cloud's API, for the tools and benches: a token, the catalogue, and JSON over HTTP. */
 
@@ -9,8 +12,13 @@ interface Login {
   readonly user: string;
   readonly password: string;
   readonly project: string;
-  /** Of both. Default: Keystone's default one. */
-  readonly domain?: string;
+  /** Of both, by name or id. Default: Keystone's default one. */
+  readonly domain?: string | { readonly id: string };
+  /** The project as Keystone's requests name it, if it is in another domain or known by its id. */
+  readonly scope?: Json;
+  readonly region?: string | undefined;
+  /** What to do if the cloud doesn't answer. */
+  readonly fix?: string;
   /** Which endpoints of the catalogue to use. Default public. */
   readonly vip?: "internal" | "public";
   /** Certificates of the CAs to trust, instead of Node's. */
@@ -22,7 +30,7 @@ interface Token {
   readonly project: { readonly id: string };
   readonly catalog: readonly {
     readonly type: string;
-    readonly endpoints: readonly { readonly interface: string; readonly url: string }[];
+    readonly endpoints: readonly Readonly<Record<"interface" | "region_id" | "url", string>>[];
   }[];
 }
 
@@ -59,7 +67,7 @@ function nextQuery(page: Json, key: string): string | undefined {
 }
 
 /** What the API answered instead of what was asked for. */
-class ApiError extends Error {
+export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
@@ -76,21 +84,23 @@ export function tokenRequest({
   user,
   password,
   project,
+  scope,
 }: Omit<Login, "authUrl">): string {
-  const domain = name === undefined ? { id: "default" } : { name };
+  const domain = typeof name === "string" ? { name } : (name ?? { id: "default" });
   return JSON.stringify({
     auth: {
       identity: {
         methods: ["password"],
         password: { user: { name: user, domain, password } },
       },
-      scope: { project: { name: project, domain } },
+      scope: { project: scope ?? { name: project, domain } },
     },
   });
 }
 
 /** @throws Error that says why there is no answer. That of `fetch` has only "fetch failed". */
-async function answer({ authority }: Login, url: string, options: RequestInit): Promise<Response> {
+async function answer(login: Login, url: string, options: RequestInit): Promise<Response> {
+  const { authority, fix = "see ./cloud status" } = login;
   try {
     const limited = { ...options, signal: AbortSignal.timeout(stretched(TIMEOUT_MS)) };
     return await (authority && url.startsWith("https:")
@@ -99,9 +109,20 @@ async function answer({ authority }: Login, url: string, options: RequestInit): 
   } catch (error) {
     const { code, message } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
     const what = `${new URL(url).origin} doesn't answer: ${message || code!}`;
-    throw new Error(`${what}. Fix: see ./cloud status`, { cause: error });
+    throw new Error(`${what}. Fix: ${fix}`, { cause: error });
   }
 }
+
+function refusal(request: string, status: number, text: string): ApiError {
+  const reason = text
+    .replace(/<[^>]*>/g, " ")
+    .replace(/\s+/g, " ")
+    .slice(0, 300);
+  return new ApiError(status, `${request}: HTTP ${status} ${reason}`);
+}
+
+/** Other clouds' catalogues may have only the official name. */
+const OFFICIAL: Readonly<Record<string, string>> = { volumev3: "block-storage" };
 
 export class OpenStack {
   private constructor(
@@ -141,50 +162,88 @@ export class OpenStack {
     return this.token.project.id;
   }
 
+  get userId(): string {
+    return this.token.user.id;
+  }
+
+  /** The same user in another project, where it needs a role. */
+  inProject(id: string): Promise<OpenStack> {
+    return OpenStack.login({ ...this.login, scope: { id } });
+  }
+
   offers(type: string): boolean {
-    return this.token.catalog.some((entry) => entry.type === type);
+    return this.token.catalog.some((entry) => [type, OFFICIAL[type]].includes(entry.type));
   }
 
   /** Where a service of the catalogue is, by its type. */
   endpoint(type: string): string {
-    const { vip = "public" } = this.login;
+    const { region, vip = "public" } = this.login;
     const url = this.token.catalog
-      .find((entry) => entry.type === type)
-      ?.endpoints.find((each) => each.interface === vip)?.url;
+      .filter((entry) => [type, OFFICIAL[type]].includes(entry.type))
+      .flatMap(({ endpoints }) => endpoints)
+      .find((each) => each.interface === vip && (!region || each.region_id === region))?.url;
     if (url === undefined) throw new Error(`the catalogue has no ${vip} endpoint of type ${type}`);
     return url;
   }
 
-  /** @throws ApiError where the answer is not 2xx. */
-  async ask(method: string, type: string, path: string, body?: Json): Promise<Json> {
-    let response = await this.send(method, type, path, body);
+  /** The same with Keystone's API version, which other clouds' catalogues leave out. */
+  private url(type: string, path: string): string {
+    const base = this.endpoint(type).replace(/\/$/, "");
+    return `${type === "identity" ? base.replace(/(\/v3)?$/, "/v3") : base}${path}`;
+  }
+
+  /**
+   * @param nova Its microversion.
+   * @throws ApiError where the answer is not 2xx.
+   */
+  async ask(method: string, type: string, path: string, body?: Json, nova?: string): Promise<Json> {
+    let response = await this.send(method, type, path, body, nova);
     if (response.status === 401) {
       // Tokens are valid for an hour, and emptying a host can take longer.
       Object.assign(this, await OpenStack.login(this.login));
-      response = await this.send(method, type, path, body);
+      response = await this.send(method, type, path, body, nova);
     }
     const text = await response.text();
-    if (!response.ok) {
-      const reason = text
-        .replace(/<[^>]*>/g, " ")
-        .replace(/\s+/g, " ")
-        .slice(0, 300);
-      throw new ApiError(
-        response.status,
-        `${method} ${type} ${path}: HTTP ${response.status} ${reason}`,
-      );
-    }
+    if (!response.ok) throw refusal(`${method} ${type} ${path}`, response.status, text);
     return (text.startsWith("{") ? JSON.parse(text) : {}) as Json;
   }
 
-  private send(method: string, type: string, path: string, body?: Json): Promise<Response> {
-    return answer(this.login, `${this.endpoint(type)}${path}`, {
+  /**
+   * Downloads an image's data, or uploads `body`.
+   * @throws ApiError where the answer is not 2xx.
+   */
+  async imageData(
+    id: string,
+    headers: Record<string, string>,
+    body?: Readable,
+  ): Promise<IncomingMessage> {
+    // A stream can't be sent again after the token has expired.
+    Object.assign(this, await OpenStack.login(this.login));
+    const [method, path] = [body ? "PUT" : "GET", `/v2/images/${id}/file`];
+    const options = {
+      ca: this.login.authority,
+      headers: { ...headers, "X-Auth-Token": this.header },
+      method,
+    };
+    const response = await streamed(this.url("image", path), options, body);
+    if (response.statusCode! < 300) return response;
+    throw refusal(`${method} image ${path}`, response.statusCode!, await textOf(response));
+  }
+
+  private send(
+    method: string,
+    type: string,
+    path: string,
+    body?: Json,
+    nova = "2.89",
+  ): Promise<Response> {
+    return answer(this.login, this.url(type, path), {
       method,
       headers: {
         "Content-Type": "application/json",
         "X-Auth-Token": this.header,
         // Volumes that are attached by their own id, hosts of servers. Cinder takes no other service's version.
-        ...(type === "compute" ? { "OpenStack-API-Version": "compute 2.89" } : {}),
+        ...(type === "compute" ? { "OpenStack-API-Version": `compute ${nova}` } : {}),
         ...(type === "placement" ? { "OpenStack-API-Version": "placement 1.39" } : {}),
       },
       ...(body ? { body: JSON.stringify(body) } : {}),
@@ -240,12 +299,12 @@ export class OpenStack {
     await eventually(`the ${key} gone`, 300, async () => {
       const left = (await this.get<Thing[]>(type, path + query, key)).filter(isWanted);
       // One may have to wait for a later one, as a project does for its children.
-      let refusal: Error | undefined;
+      let refused: Error | undefined;
       for (const { id } of left)
         await this.remove(type, `${path}/${id}`).catch(
-          (error: unknown) => (refusal = error as Error),
+          (error: unknown) => (refused = error as Error),
         );
-      if (refusal) throw refusal;
+      if (refused) throw refused;
       return left.length === 0 || undefined;
     });
   }

@@ -28,11 +28,11 @@ export interface YamlFile {
  * @param name The file as messages call it.
  * @throws Unreadable
  */
-export function readText(file: string, name: string): string {
+export function readText(file: string, name: string, mostBytes: number = LIMITS.fileBytes): string {
   const stat = fs.statSync(file);
   if (!stat.isFile()) throw new Unreadable(name, "it is not a file", "name a YAML file");
-  if (stat.size > LIMITS.fileBytes) {
-    const what = `expected at most ${LIMITS.fileBytes} bytes, got ${stat.size}`;
+  if (stat.size > mostBytes) {
+    const what = `expected at most ${mostBytes} bytes, got ${stat.size}`;
     throw new Unreadable(name, what, "check that it is the right file");
   }
   const bytes = fs.readFileSync(file);
