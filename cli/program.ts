@@ -36,6 +36,7 @@ const WITHOUT_SEED = [
   "config",
   "env",
   "explain",
+  "import",
   "init",
   "lab",
   "preview",
@@ -210,6 +211,39 @@ command("launch <name>", "boot a server (VM), and print how to log in")
   .option("--delete", "delete it instead");
 command("dashboard", "print the dashboard's address and login");
 command("credentials", "write the files that give access to the cloud, and list them");
+
+const moving = group(
+  "import",
+  "bring servers in from disk files, Proxmox, vSphere or another OpenStack",
+);
+const repeated = (value: string, earlier: readonly string[] = []): string[] => [...earlier, value];
+command("plan <source...>", "write a plan to review. It changes nothing", moving)
+  .option("--output <file>", "the plan", "import.yaml")
+  .option(
+    "--project <name>",
+    "where the servers go (default: admin). For openstack:CLOUD, a project to take; may be repeated (default: all)",
+    repeated,
+  )
+  .option("--network <name>", "the network of all ports (default: the name in the source)")
+  .option("--thumbprint <sha256>", "of vSphere's certificate, if this machine doesn't trust its CA")
+  .addHelpText(
+    "after",
+    "\nA source is: the disk files of one server, Proxmox's VMID.conf, FILE.ova or FILE.ovf,\nopenstack:CLOUD of clouds.yaml, or vsphere://USER@HOST[/VM].",
+  );
+command(
+  "run <plan> [server...]",
+  "shut the servers down, copy them and boot them here, or go on with that",
+  moving,
+)
+  .option("--check", "only check the plan against both sides")
+  .option("--work <folder>", "for downloads and conversions (default: .cloud/STACK/import)")
+  .option("--through-glance", "upload the disks as images, instead of writing to Ceph by SSH")
+  .option(...YES);
+command(
+  "export <plan> <folder> [server...]",
+  "shut the servers down, and save their disks with a plan for run",
+  moving,
+).option(...YES);
 
 program.commandsGroup("Look:");
 command("status", "show what needs attention, and check every service on every host")

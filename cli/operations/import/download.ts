@@ -1,0 +1,103 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { hasChecksum } from "./disk";
+import { type DiskFile, FORMATS } from "./plan";
+import { gib, MIB, type Say } from "./tools";
+
+/** A folder of downloaded disks, each named ID@VERSION.FORMAT. */
+
+/** A disk or an image at its source. */
+export interface Remote {
+  readonly format: DiskFile["format"];
+  readonly bytes: number;
+  readonly checksum?: string | undefined;
+  /** From that offset, or from 0 if the source can't skip. */
+  readonly read: (offset: number) => Promise<{ start: number; data: AsyncIterable<Buffer> }>;
+}
+
+/** Chosen: a few seconds of work to repeat, and few waits for the disk. */
+const SAVE_BYTES = 512 * MIB;
+const ZEROS = Buffer.alloc(MIB);
+
+export class Downloads {
+  constructor(
+    readonly folder: string,
+    private readonly say: Say,
+  ) {}
+
+  /** Creates the folder. */
+  path(id: string, version: string, ending: string): string {
+    fs.mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+    return path.join(this.folder, `${id}@${version}.${ending}`);
+  }
+
+  find(id: string, version: string): DiskFile | undefined {
+    return FORMATS.map((format) => ({ file: this.path(id, version, format), format })).find(
+      ({ file }) => fs.existsSync(file),
+    );
+  }
+
+  /** Deletes its files, except those of that version. */
+  remove(id: string, except?: string): void {
+    for (const name of fs.existsSync(this.folder) ? fs.readdirSync(this.folder) : [])
+      if (name.startsWith(`${id}@`) && !name.startsWith(`${id}@${except ?? ""}.`))
+        fs.rmSync(path.join(this.folder, name));
+  }
+
+  /** Goes on where an earlier download ended. Zeros take no space. */
+  async save(
+    { id, name }: { id: string; name: string },
+    version: string,
+    remote: Remote,
+  ): Promise<DiskFile> {
+    this.remove(id, version);
+    const [part, note] = [this.path(id, version, "part"), this.path(id, version, "saved")];
+    const saved =
+      fs.existsSync(note) && fs.existsSync(part) ? Number(fs.readFileSync(note, "utf8")) : 0;
+    const { data, start } = await remote.read(saved);
+    const handle = fs.openSync(part, start > 0 ? "r+" : "w", 0o600);
+    let [position, noted] = [start, start];
+    const keep = (): void => {
+      fs.fdatasyncSync(handle);
+      fs.writeFileSync(note, String(position < remote.bytes ? position : noted));
+      noted = position;
+    };
+    try {
+      fs.writeFileSync(note, String(start));
+      for await (const chunk of data) {
+        const isEmpty = chunk.equals(ZEROS.subarray(0, chunk.length));
+        for (let done = 0; !isEmpty && done < chunk.length;)
+          done += fs.writeSync(handle, chunk, done, chunk.length - done, position + done);
+        position += chunk.length;
+        if (position - noted < SAVE_BYTES) continue;
+        keep();
+        this.say(`${name}: downloaded ${gib(position)} of ${gib(remote.bytes)}`);
+      }
+      if (position !== remote.bytes)
+        throw new Error(`expected ${remote.bytes} bytes, got ${position}`);
+      fs.ftruncateSync(handle, position);
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      const fix =
+        code === "ENOSPC"
+          ? `make room in ${this.folder}, or choose another folder`
+          : "run the command again";
+      throw new Error(
+        `the download of ${name} ended: ${message}${message.includes("Fix:") ? "" : `. Fix: ${fix}`}`,
+        { cause: error },
+      );
+    } finally {
+      keep();
+      fs.closeSync(handle);
+    }
+    const isIntact = !remote.checksum || (await hasChecksum({ file: part }, remote.checksum));
+    fs.rmSync(note);
+    if (!isIntact)
+      throw new Error(
+        `the download of ${name} differs from its checksum. Fix: run the command again`,
+      );
+    const file = this.path(id, version, remote.format);
+    fs.renameSync(part, file);
+    return { file, format: remote.format };
+  }
+}

@@ -1,0 +1,283 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import test from "ava";
+import type { Plan } from "../../cli/operations/import/plan";
+import { eventually } from "../../components/access/openstack";
+import { converted, MIB, rawDisk, World } from "./support/world";
+
+// Disk files become volumes and a server.
+
+for (const [file, format, ...options] of [
+  ["web.qcow2", "qcow2"],
+  ["web.img", "raw"],
+  ["web.vhdx", "vhdx"],
+  ["web.vmdk", "vmdk", "subformat=monolithicFlat"],
+  ["web 2.vmdk", "vmdk", "subformat=twoGbMaxExtentSparse"],
+] as const)
+  test.serial(
+    `${file} becomes a volume with the same bytes, without its empty blocks`,
+    async (t) => {
+      const world = await World.start(t);
+      const raw = rawDisk(world.at("original"), 600, [0, 255, 256, 599]);
+      const plan = await world.plan([converted(raw, world.at(file), format, ...options)]);
+      const server = plan.projects[0]!.servers[0]!;
+      t.is(server.convert, format.startsWith("v"));
+      server.convert = false;
+      await world.run(plan);
+      t.true(world.cloud.holds(`${server.name}-0`, raw));
+      t.true(fs.statSync(world.cloud.volume(`${server.name}-0`)).blocks * 512 < 5 * MIB);
+      t.like(world.cloud.one("servers", { name: server.name }), {
+        status: "ACTIVE",
+        networks: "none",
+      });
+    },
+  );
+
+async function twoDisks(world: World): Promise<{ plan: Plan; raws: string[] }> {
+  const raws = [rawDisk(world.at("web.raw"), 8), rawDisk(world.at("data.raw"), 8)];
+  const plan = await world.plan(raws, { network: "lan", project: ["shop"] });
+  Object.assign(plan.projects[0]!.servers[0]!.ports[0]!, {
+    mac: "52:54:00:00:00:01",
+    addresses: ["192.0.2.10"],
+  });
+  return { plan, raws };
+}
+
+test.serial(
+  "a server gets its project, flavor, firmware and address, and a second run changes nothing",
+  async (t) => {
+    const world = await World.start(t);
+    const [{ plan, raws }, { cloud }] = [await twoDisks(world), world];
+    plan.projects[0]!.servers[0]!.firmware = "uefi";
+    await world.run(plan, { approves: false });
+    t.deepEqual(cloud.changes, []);
+    t.deepEqual(world.said, [
+      "shop (a new project): 1 server (web), 0 other volumes and 0 images to import, with 2 GiB of disks",
+    ]);
+
+    await world.run(plan);
+    const server = cloud.one("servers", { project_id: cloud.one("projects", { name: "shop" }).id });
+    t.like(server.flavor, { vcpus: 2, ram: 2048 });
+    t.like(cloud.one("ports", { device_id: server.id }), {
+      mac_address: "52:54:00:00:00:01",
+      fixed_ips: [{ ip_address: "192.0.2.10" }],
+      security_groups: [cloud.one("security-groups", { name: "imported" }).id],
+    });
+    t.deepEqual(cloud.one("volumes", { name: "web-0" }).volume_image_metadata, {
+      hw_firmware_type: "uefi",
+      hw_machine_type: "q35",
+    });
+    t.true(cloud.holds("web-1", raws[1]!));
+
+    cloud.changes.length = 0;
+    for (const raw of raws) fs.rmSync(raw);
+    await world.run(plan);
+    t.deepEqual(cloud.changes, []);
+  },
+);
+
+for (const [type, throughGlance] of [
+  ["nfs", false],
+  ["encrypted", false],
+  ["ceph", true],
+] as const)
+  test.serial(
+    `a volume of the type ${type} goes through Glance${throughGlance ? " on request" : ""}, and no image stays`,
+    async (t) => {
+      const world = await World.start(t);
+      const raw = rawDisk(world.at("web.raw"), 64);
+      const plan = await world.plan([raw]);
+      plan.projects[0]!.servers[0]!.disks[0]!.type = type;
+      await world.run(plan, { throughGlance });
+      t.true(world.said.includes("web-0: uploading"));
+      t.true(world.cloud.holds("web-0", raw));
+      t.deepEqual([world.cloud.all("images"), fs.readdirSync(world.at("work"))], [[], []]);
+    },
+  );
+
+/** Kills an import of web.qcow2 when it has copied its first piece. */
+async function killed(world: World): Promise<{ plan: Plan; raw: string }> {
+  const raw = rawDisk(world.at("original"), 1024, [0, 255, 256, 700, 1023]);
+  const plan = await world.plan([converted(raw, world.at("web.qcow2"), "qcow2")]);
+  const args = [
+    world.cloud.url,
+    world.at("import.yaml"),
+    world.at("work"),
+    JSON.stringify(world.ceph),
+  ];
+  const child = spawn(
+    process.execPath,
+    ["--require=tsx/cjs", path.join(__dirname, "support/run.ts"), ...args],
+    { env: { ...process.env, TMPDIR: world.at("") }, stdio: ["ignore", "ignore", "inherit"] },
+  );
+  world.cloud.losesAnswer = (request) =>
+    request.includes('-copied":"268435456"') && child.kill("SIGKILL");
+  await once(child, "exit");
+  world.cloud.losesAnswer = () => false;
+  return { plan, raw };
+}
+
+test.serial(
+  "a killed import goes on where it ended, and leaves no qemu-nbd on the host",
+  async (t) => {
+    const world = await World.start(t);
+    const { plan, raw } = await killed(world);
+    t.false(world.cloud.all("servers").length > 0);
+    const inode = fs.statSync(world.cloud.volume("web-0")).ino;
+    await eventually(
+      "an unused volume",
+      60,
+      () =>
+        Promise.resolve(
+          !fs.readFileSync("/proc/locks", "utf8").includes(`:${inode} `) || undefined,
+        ),
+      50,
+    );
+    await world.run(plan);
+    t.true(world.said.includes("web-0: copying, from 0.25 GiB on"));
+    t.is(world.cloud.all("volumes").length, 1);
+    t.true(world.cloud.holds("web-0", raw));
+  },
+);
+
+test.serial("it starts again if the disk has changed meanwhile", async (t) => {
+  const world = await World.start(t);
+  const { plan, raw } = await killed(world);
+  converted(rawDisk(raw, 1024, [1, 800]), world.at("web.qcow2"), "qcow2");
+  await world.run(plan);
+  t.is(world.cloud.all("volumes").length, 1);
+  t.true(world.cloud.holds("web-0", raw));
+});
+
+test.serial(
+  "a failed boot costs no second copy, and a finished volume is never replaced",
+  async (t) => {
+    const world = await World.start(t);
+    const { plan, raws } = await twoDisks(world);
+    plan.projects[0]!.servers[0]!.disks[0]!.deleteWithServer = true;
+    world.cloud.add("faults", { message: "No valid host was found." });
+    await t.throwsAsync(world.run(plan), {
+      message: /^web is in error: No valid host was found\. Fix/,
+    });
+    world.said.length = 0;
+    await world.run(plan);
+    t.notRegex(world.said.join(), /copying/);
+    const server = world.cloud.one("servers", { status: "ACTIVE" });
+    t.deepEqual(
+      world.cloud
+        .all("attachments", { server: server.id })
+        .map((each) => each.delete_on_termination),
+      [true, false],
+    );
+
+    await world.cloud.admin.remove("compute", `/servers/${server.id}`);
+    rawDisk(raws[1]!, 8);
+    await t.throwsAsync(world.run(plan), {
+      message:
+        /^web-1: its source has changed since the volume was copied\. Fix: delete the volume/,
+    });
+  },
+);
+
+test.serial("a host that can't open the volume is named, with QEMU's reason", async (t) => {
+  const world = await World.start(t);
+  Object.assign(world.ceph, { pools: { ceph: "missing" } });
+  await t.throwsAsync(world.run(await world.plan([rawDisk(world.at("web.raw"), 8)])), {
+    message:
+      /^cmp1 can't open missing\/volume-.*No such file or directory\. Fix: run the command again, or add --through-glance$/,
+  });
+});
+
+type Server = Plan["projects"][number]["servers"][number];
+
+for (const [what, change, message] of [
+  [
+    "a disk larger than the quota",
+    ({ disks }) => (disks[1]!.sizeGiB = 1000),
+    /^shop: the import needs 1001 of its quota gigabytes, and 1000 are free\. Fix: set quotas\.volume\.gigabytes/,
+  ],
+  [
+    "a disk larger than its volume",
+    ({ disks }, { at }) => rawDisk(at(`${disks[0]!.name.slice(0, 3)}.raw`), 1025, []),
+    /^web-0: expected at most 1 GiB.*Fix: set its sizeGiB to 2$/,
+  ],
+  ["an unknown flavor", (server) => (server.flavor = "huge"), /^web: there is no flavor huge/],
+  [
+    "a flavor of another size",
+    ({ flavor: name }, { cloud }) => cloud.add("flavors", { name, vcpus: 1, ram: 64 }),
+    /with 2 CPUs and 2048 MiB, got 1 and 64/,
+  ],
+  [
+    "an unknown network",
+    ({ ports }) => (ports[0]!.network = "vmbr0"),
+    /^web: the project shop has no network vmbr0/,
+  ],
+  [
+    "a network that isn't shared",
+    ({ ports }) => (ports[0]!.network = "external"),
+    /has no network external/,
+  ],
+  [
+    "an address of another subnet",
+    ({ ports }) => (ports[0]!.addresses = ["10.0.0.1"]),
+    /expected an address in 192\.0\.2\.0\/24 of lan, got 10\.0\.0\.1/,
+  ],
+  [
+    "an address in use",
+    (_, { cloud }) =>
+      cloud.add("ports", {
+        network_id: cloud.one("networks", { name: "lan" }).id,
+        fixed_ips: [{ ip_address: "192.0.2.10" }],
+      }),
+    /another port on lan has 192\.0\.2\.10/,
+  ],
+  [
+    "a floating IP of another range",
+    ({ ports }) => (ports[0]!.floatingIps = [{ network: "external", address: "198.51.100.1" }]),
+    /198\.51\.100\.1 is outside of external/,
+  ],
+  [
+    "an unknown security group",
+    ({ ports }) => (ports[0]!.securityGroups = ["www"]),
+    /there is no security group www/,
+  ],
+  [
+    "an unknown volume type",
+    ({ disks }) => (disks[0]!.type = "cehp"),
+    /no volume type cehp\. Fix: did you mean ceph/,
+  ],
+  ["an unknown zone", (server) => (server.zone = "east"), /no zone east\. Fix: choose from nova/],
+  [
+    "a blocker",
+    (server) => (server.blockers = ["it has a TPM. Fix: remove it"]),
+    /^web is blocked: it has a TPM/,
+  ],
+] satisfies [string, (server: Server, world: World) => unknown, RegExp][])
+  test.serial(`${what} is refused before any change`, async (t) => {
+    const world = await World.start(t);
+    const { plan } = await twoDisks(world);
+    change(plan.projects[0]!.servers[0]!, world);
+    await t.throwsAsync(world.run(plan), { message });
+    t.deepEqual(world.cloud.changes, []);
+  });
+
+test.serial("an existing project's quota counts what it uses", async (t) => {
+  const world = await World.start(t);
+  world.cloud.add("volumes", { project_id: "admin", size: 1000, metadata: {} });
+  await t.throwsAsync(world.run(await world.plan([rawDisk(world.at("web.raw"), 8)])), {
+    message: /and 0 are free\. Fix: openstack quota set --gigabytes 1001 admin$/,
+  });
+});
+
+test.serial("a raw disk that a VM writes to is refused", async (t) => {
+  const world = await World.start(t);
+  const raw = rawDisk(world.at("web.raw"), 8);
+  const vm = spawn("qemu-io", ["-f", "raw", raw]);
+  t.teardown(() => vm.kill());
+  await once(vm.stdout, "data");
+  await t.throwsAsync(world.run(await world.plan([raw])), {
+    message: /web\.raw: a running VM uses it\. Fix: shut the VM down$/,
+  });
+});

@@ -1,0 +1,200 @@
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import type { ExecutionContext } from "ava";
+import { type Plan, readPlan, writePlan } from "../../../cli/operations/import/plan";
+import { runImport } from "../../../cli/operations/import/run";
+import { describe, type PlanOptions } from "../../../cli/operations/import/sources";
+import type { Ceph } from "../../../cli/operations/import/target/ceph";
+import { type Json, OpenStack } from "../../../components/access/openstack";
+import type { HostConfig } from "../../../components/config";
+import { sshd } from "../../ssh/support/sshd";
+import { Core, type Row } from "./cloud/core";
+import { keystone, PASSWORD } from "./cloud/keystone";
+import { neutron } from "./cloud/neutron";
+import { nova } from "./cloud/nova";
+import { quotas } from "./cloud/quotas";
+import { cinder, glance, volumeFile } from "./cloud/storage";
+
+/** A folder, stand-in clouds, and a compute host whose SSH server and qemu-nbd are real. */
+
+export const MIB = 2 ** 20;
+
+export function scratch(t: ExecutionContext): (name: string) => string {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "import-test-"));
+  t.teardown(() => {
+    fs.rmSync(folder, { recursive: true });
+  });
+  return (name) => path.join(folder, name);
+}
+
+export const qemuImg = (...args: readonly string[]): string =>
+  execFileSync("qemu-img", args, { encoding: "utf8" });
+
+/** Has a MiB of random bytes at each of these MiB, and holes elsewhere. */
+export function rawDisk(
+  file: string,
+  sizeMiB: number,
+  at: readonly number[] = [0, sizeMiB - 1],
+): string {
+  const handle = fs.openSync(file, "w");
+  fs.ftruncateSync(handle, sizeMiB * MIB);
+  for (const each of at) fs.writeSync(handle, randomBytes(MIB).fill(0, 0, 8), 0, MIB, each * MIB);
+  fs.closeSync(handle);
+  return file;
+}
+
+export function converted(
+  raw: string,
+  file: string,
+  format: string,
+  ...options: readonly string[]
+): string {
+  qemuImg(
+    "convert",
+    "-f",
+    "raw",
+    "-O",
+    format,
+    ...options.flatMap((each) => ["-o", each]),
+    raw,
+    file,
+  );
+  return file;
+}
+
+export class Cloud extends Core {
+  admin!: OpenStack;
+
+  /** It has the networks external and lan. */
+  static async start(t: ExecutionContext, folder: string): Promise<Cloud> {
+    const cloud = new Cloud(folder);
+    for (const service of [keystone, quotas, glance, cinder, neutron, nova]) service(cloud);
+    await cloud.listen();
+    t.teardown(() => {
+      cloud.close();
+    });
+    cloud.admin = await OpenStack.admin({
+      authUrl: `${cloud.url}/identity/v3`,
+      adminPassword: PASSWORD,
+    });
+    for (const [name, cidr, more] of [
+      ["external", "203.0.113.0/24", { "router:external": true }],
+      ["lan", "192.0.2.0/24", { shared: true }],
+    ] as const) {
+      const { id } = await cloud.neutron("network", {
+        name,
+        "provider:network_type": "flat",
+        ...more,
+      });
+      await cloud.neutron("subnet", { network_id: id, cidr, ip_version: 4, enable_dhcp: false });
+    }
+    cloud.changes.length = 0;
+    return cloud;
+  }
+
+  neutron(kind: string, fields: Json): Promise<Row> {
+    return this.admin.post("network", `/v2.0/${kind.replaceAll("_", "-")}s`, kind, {
+      [kind]: fields,
+    });
+  }
+
+  volume(name: string): string {
+    return volumeFile(this, this.one("volumes", { name }));
+  }
+
+  /** Whether that volume has the bytes of a raw file, and zeros after them. */
+  holds(name: string, raw: string): boolean {
+    return qemuImg("compare", "-f", "raw", "-F", "raw", raw, this.volume(name)).includes(
+      "identical",
+    );
+  }
+}
+
+/**
+ * Its qemu-nbd takes a file in the folder for an image in Ceph.
+ * @param cache QEMU's mode. Not every file system can do without one.
+ */
+export function computeHost(folder: string, cache = "unsafe"): Ceph {
+  const at = (name: string): string => path.join(folder, "host", name);
+  fs.mkdirSync(at("bin"), { recursive: true });
+  // As root, sshd needs it.
+  if (process.getuid!() === 0) fs.mkdirSync("/run/sshd", { recursive: true });
+  const real = execFileSync("sh", ["-c", "command -v qemu-nbd"], { encoding: "utf8" }).trim();
+  fs.writeFileSync(
+    at("bin/qemu-nbd"),
+    `#!/bin/bash
+[[ \${!#} =~ ^rbd:(.*):id=cinder:conf=/etc/ceph/ceph.conf$ ]] || exit 1
+words=("\${@:1:$#-1}")
+exec ${real} "\${words[@]/--cache=none/--cache=${cache}}" "${folder}/\${BASH_REMATCH[1]}"
+`,
+    { mode: 0o755 },
+  );
+  execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", at("key")]);
+  const [key, authorized] = [
+    fs.readFileSync(at("key"), "utf8"),
+    fs.readFileSync(at("key.pub"), "utf8"),
+  ];
+  const server = sshd(at("sshd"), {
+    listen: "127.0.0.1",
+    hostKey: key,
+    authorized,
+    environment: `PATH=${at("bin")}:/usr/bin:/bin`,
+  });
+  fs.writeFileSync(at("known"), `cmp1 ${authorized}`);
+  fs.writeFileSync(
+    at("config"),
+    `IdentityFile ${at("key")}\nUserKnownHostsFile ${at("known")}\nProxyCommand ${server.join(" ").replace("-D -e", `-i -E ${at("log")}`)}\n`,
+  );
+  const host = { name: "cmp1", ssh: { user: "root" } as HostConfig["ssh"] };
+  return {
+    pools: { ceph: "volumes" },
+    hasOthers: true,
+    options: "id=cinder:conf=/etc/ceph/ceph.conf",
+    sshConfig: at("config"),
+    host,
+  };
+}
+
+export class World {
+  readonly said: string[] = [];
+  readonly ceph: Ceph;
+
+  private constructor(
+    readonly at: (name: string) => string,
+    readonly cloud: Cloud,
+  ) {
+    this.ceph = computeHost(cloud.folder);
+  }
+
+  static async start(t: ExecutionContext): Promise<World> {
+    const at = scratch(t);
+    return new World(at, await Cloud.start(t, at("new")));
+  }
+
+  /** As the command writes it, and reads it again. */
+  async plan(sources: readonly string[], options: PlanOptions = {}): Promise<Plan> {
+    writePlan(this.at("import.yaml"), await describe(sources, options));
+    return readPlan(this.at("import.yaml"));
+  }
+
+  readonly say = (line: string): void => void this.said.push(line);
+
+  run(
+    plan: Plan,
+    { servers = [] as readonly string[], throughGlance = false, approves = true } = {},
+  ): Promise<void> {
+    const target = {
+      admin: this.cloud.admin,
+      ceph: throughGlance ? undefined : this.ceph,
+      say: this.say,
+    };
+    const approve = (summary: readonly string[]): Promise<boolean> => {
+      summary.forEach(this.say);
+      return Promise.resolve(approves);
+    };
+    return runImport(target, { plan, servers, folder: this.at("work"), approve });
+  }
+}
