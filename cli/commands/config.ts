@@ -2,12 +2,11 @@ import { stringify } from "yaml";
 import { ConfigError, configurationOf, isSecretOption } from "../../components/config";
 import { formatPath } from "../../components/config/errors";
 import { setOption, unsetOption } from "../operations/config/change";
-import { checked } from "../operations/config/check";
+import { checkedFiles } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
 import { FOUND_PROBLEM } from "../program";
 import { enter } from "../project/environment";
 import { recoverLostSeed } from "../project/recovery";
-import { stackSource } from "../project/stack";
 import { keyFor } from "../project/stack-write";
 import { ensureStack, viewState } from "../project/state";
 import { openStackFile } from "../project/stack-file";
@@ -47,7 +46,7 @@ export async function run(
 }
 
 function check(stack: string, { json }: Options): number {
-  const result = checked(stack, () => stackSource(stack));
+  const result = checkedFiles(stack);
   if (result instanceof ConfigError) {
     if (json)
       console.log(

@@ -1,10 +1,14 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { readStackFile, type StackFile } from "../../components/config/stack-file";
+import { BUILT_IN } from "../../components/services";
 import { NAMESPACE, PACKAGE } from "../../components/util/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { projectFiles, type Site } from "../operations/site";
 import { useToolchain } from "../project/environment";
 import { shortStack } from "../project/name";
+import { namesOf } from "../project/stack-file";
+import { withLayout } from "../project/stack-write";
 import { createSeed } from "../project/state";
 import { describeSite, type Sources } from "../operations/discover";
 
@@ -47,10 +51,15 @@ export async function run(
     // A project in a folder above may have named a backend until now.
     useToolchain(backend, { creates: true, folder });
     const provider = secretsProvider === undefined ? [] : ["--secrets-provider", secretsProvider];
+    const read = (): StackFile => readStackFile(BUILT_IN, folder, namesOf(stack))!;
+    const written = read();
+    const text = fs.readFileSync(written.name, "utf8");
     // It is the project's only stack, so plain pulumi may as well have it selected.
     pulumi(["stack", "init", fullName, ...provider], "", { folder });
     createSeed(fullName, { folder });
     if (found?.bmcPassword) storeBmcPassword(fullName, folder, found.bmcPassword);
+    // Pulumi moves the comments of empty options.
+    if (found) fs.writeFileSync(written.name, withLayout(text, written, read()));
   } catch (error) {
     for (const each of made) fs.rmSync(each, { recursive: true, force: true });
     if (!(error as Error).message.includes("already exists")) throw error;

@@ -33,17 +33,16 @@ export function keepingLayout(stack: string, action: () => void): void {
   try {
     action();
   } finally {
-    if (projectText(before.name) !== text) restoreLayout(text, before, openStackFile(stack));
+    if (projectText(before.name) !== text)
+      writeProjectFile(before.name, withLayout(text, before, openStackFile(stack)));
   }
 }
 
-function restoreLayout(text: string, before: StackFile, after: StackFile): void {
+/** The text that the file had before Pulumi wrote it, with what Pulumi has added. */
+export function withLayout(text: string, before: StackFile, after: StackFile): string {
   const config = secretOptions.reduce(
     (all, name) => withValue(all, [keyFor(before, name)], after.options[name]),
     before.content.config,
   );
-  writeProjectFile(
-    before.name,
-    withContent(text, before.name, { ...before.content, ...after.content, config }),
-  );
+  return withContent(text, before.name, { ...before.content, ...after.content, config });
 }

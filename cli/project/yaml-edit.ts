@@ -3,6 +3,7 @@ import { applyPatch, structuredPatch } from "diff";
 import * as yaml from "yaml";
 import { isMap, type Options, withoutLiterals } from "../../components/config/tree";
 import { numberOrDate, parseYaml, Unreadable } from "../../components/config/yaml";
+import { keepingEmptyKeys } from "./empty-keys";
 
 /** Changes a YAML file, and keeps its comments, anchors and spellings. Pulumi's own `config set` loses them. */
 
@@ -19,6 +20,10 @@ const STYLES: readonly yaml.ToStringOptions[] = [2, 4].flatMap((indent) =>
 
 /** The text of a file, changed so that it has this content. An alias is written out only if its anchor no longer fits. */
 export function withContent(text: string, name: string, content: unknown): string {
+  return keepingEmptyKeys(text, name, (filled) => changed(filled, name, content));
+}
+
+function changed(text: string, name: string, content: unknown): string {
   const before = parseYaml(text, name).document;
   const after = parseYaml(text, name).document;
   after.contents = adjusted(after, after.contents, content) as yaml.Node;

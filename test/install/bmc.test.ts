@@ -270,9 +270,9 @@ test("discovery gives a stack that is valid once the operator has added the netw
 
 test("what a BMC doesn't tell is left to the installer, and a server can't be named twice", async (t) => {
   const draft = await discovered(t, [{ unlicensed: "list" }]);
-  t.regex(draft.open.get("hosts[0].install.disks")!, /host inspect node1/);
-  t.regex(draft.open.get("hosts[0].interfaces")!, /host inspect node1/);
-  t.regex(draft.open.get("the BMC of node1")!, /licence/);
+  t.regex(new Map(draft.open).get("hosts[0].install.disks")!, /host inspect node1/);
+  t.regex(new Map(draft.open).get("hosts[0].interfaces")!, /host inspect node1/);
+  t.regex(new Map(draft.open).get("the BMC of node1")!, /licence/);
   await t.throwsAsync(discovered(t, [{}, {}]), {
     message: /a serial number or UUID that no other server has/,
   });

@@ -67,7 +67,7 @@ test.serial(
     const written = site.read("Pulumi.dev.yaml");
     let id = 110;
     const edited = written
-      .replace(/bmc: null$/gm, () => `bmc: {address: 10.95.0.${++id}}`)
+      .replace(/bmc:$/gm, () => `bmc: {address: 10.95.0.${++id}}`)
       .replace("{user: admin}", "{user: admin, cipher: 3}");
     site.write("Pulumi.dev.yaml", edited);
     t.log(written);

@@ -108,3 +108,37 @@ for (const [name, [before, path, value, after]] of Object.entries(EDITS)) {
     t.is(withContent(before, "a", withValue(parseYaml(before, "a").value, path, value)), after);
   });
 }
+
+test.serial("check fails while a mark of init is open", async (t) => {
+  const marked = edited(
+    EXAMPLE,
+    ["  openstack-ha:vips:", "  # CHECK: are they free?\n  openstack-ha:vips:"],
+    ["      bmc: {address: 10.20.9.11}", "      # FILL IN: its BMC\n      bmc:"],
+    [
+      "      bmc: {address: 10.20.9.12}",
+      "      # FILL IN: its BMC\n      bmc: {address: 10.20.9.12}",
+    ],
+  );
+  const site = new Site(t, marked);
+  const { status, stderr } = await site.config("check");
+  t.is(status, 1);
+  t.regex(
+    stderr,
+    /2 errors:\n\S+:\d+: vips: CHECK: are they free\. Fix: .*\n\S+:\d+: hosts\[0\]\.bmc: FILL IN: its BMC\. Fix: set it\n$/,
+  );
+  site.write(marked.replace(/.*CHECK.*\n/, ""));
+  t.is((await site.config("set hosts[0].bmc.address 10.20.9.11")).status, 0);
+  t.like(await site.config("check"), { status: 0, stderr: "" });
+});
+
+test("an edit leaves the marks and examples of other empty options in place", (t) => {
+  const host = (bmc: string): string =>
+    `  - ssh:\n      # FILL IN: its key\n      hostKey:\n    # FILL IN: its BMC\n    bmc:${bmc}\n`;
+  const example = "\n      # {address: 10.20.9.11}";
+  const file = (bmc: string): string =>
+    `hosts:\n${host(bmc)}${host(example)}# CHECK: is it?\nregion: north\n`;
+  const content = withValue(parseYaml(file(example), "").value, ["hosts", 0, "bmc"], {
+    address: "a",
+  });
+  t.is(withContent(file(example), "", content), file("\n      address: a"));
+});

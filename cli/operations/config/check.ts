@@ -6,7 +6,9 @@ import { iniFiles } from "../../../components/engine/contents";
 import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/core/host";
 import { stackFirstValues } from "../../project/first-values";
-import { namesOf } from "../../project/stack-file";
+import { FILL_IN, openMarks } from "../../project/marks";
+import { stackSource } from "../../project/stack";
+import { namesOf, openStackFile, projectText } from "../../project/stack-file";
 import { byNetwork } from "../../../components/config/layout";
 import { refuseBrokenSteps } from "../../../components/engine/extension-steps";
 import { Order } from "../../../components/engine/order";
@@ -25,6 +27,22 @@ export function checked(stack: string, source: () => Source): Resolved | ConfigE
     if (error instanceof ConfigError) return error;
     throw error;
   }
+}
+
+/** The same for the stack's files, which must have no open mark of `init`. */
+export function checkedFiles(stack: string): Resolved | ConfigError {
+  let source: Source | undefined;
+  const result = checked(stack, () => (source = stackSource(stack)));
+  if (!source || source.unreadable) return result;
+  const marks = [openStackFile(stack).name, ...(source.file ? [source.file] : [])].flatMap((file) =>
+    openMarks(projectText(file), file),
+  );
+  if (marks.length === 0) return result;
+  // A gap is also a missing option.
+  const others = (result instanceof ConfigError ? result.mistakes : []).filter(
+    ({ path }) => !marks.some((mark) => mark.path === path && mark.what.startsWith(FILL_IN)),
+  );
+  return new ConfigError(namesOf(stack), [...marks, ...others], source.file);
 }
 
 /** Which files a host has depends on its roles alone, so what a backend adds can stay blank. */

@@ -6,7 +6,7 @@ import { type Hardware, type Identity, Redfish } from "../install/bmc";
 import { gib } from "../install/facts";
 import { namedPorts, proposedDisks } from "../install/proposal";
 import type { Draft } from "./draft";
-import { proposeSize, PROVIDER_EXAMPLE } from "./propose";
+import { proposeSize, askProviderNetworks } from "./propose";
 
 /** A stack for servers without a system, from what their BMCs tell. */
 
@@ -97,15 +97,15 @@ export function proposeEmpty(draft: Draft, servers: readonly Server[]): void {
 
   draft.set("backend", "inventory");
   if (count < 3) draft.set("highAvailability", false, "High availability needs three controllers.");
-  draft.ask(
+  draft.askLike(
     "networks",
-    null,
-    "the hosts' networks (docs/networks.md)\nmanagement: {cidr: 10.20.0.0/24, vlan: 110, gateway: 10.20.0.1}",
+    "management: {cidr: 10.20.0.0/24, vlan: 110, gateway: 10.20.0.1}",
+    "the hosts' networks (docs/networks.md)",
   );
-  draft.ask(
+  draft.askLike(
     "vips",
-    null,
-    "two free addresses, for the cloud's own services and for users\n{internal: 10.20.0.9, public: 10.20.0.10}",
+    "{internal: 10.20.0.9, public: 10.20.0.10}",
+    "two free addresses, for the cloud's own services and for users",
   );
   draft.ask(
     "firewall.operators",
@@ -120,17 +120,17 @@ export function proposeEmpty(draft: Draft, servers: readonly Server[]): void {
       { bond0: { bond: ["port1", "port2"] } },
       "are these two ports of each host in a bond with LACP at the switch?",
     );
-  draft.ask(
+  draft.askLike(
     "inventory.nics",
-    null,
-    `the interface of each network. The name ${link}.110 makes VLAN 110\nmanagement: {name: ${link}.110}`,
+    `management: {name: ${link}.110}`,
+    `the interface of each network. The name ${link}.110 makes VLAN 110`,
   );
   draft.ask(
     "physicalNetworks",
     [{ name: "trunk", interface: link }],
     `does ${link} carry the VLANs for servers?`,
   );
-  draft.ask("providerNetworks", null, PROVIDER_EXAMPLE.replace("NAME", "trunk"));
+  askProviderNetworks(draft, "trunk");
   proposeSize(draft, servers, roles);
 
   draft.ask(
@@ -188,7 +188,7 @@ function proposeParts(
     .filter(Boolean)
     .join(", ");
   draft.set(`${at}.install.serial`, serial, summary || undefined);
-  if (noMedia) draft.open.set(`the BMC of ${name}`, noMedia);
+  if (noMedia) draft.open.push([`the BMC of ${name}`, noMedia]);
   const proposed = proposedDisks(disks, isStorage);
   const list = disks
     .map(({ bytes, label, path }) => `\n${path ?? "without a known path"}: ${gib(bytes)} ${label}`)

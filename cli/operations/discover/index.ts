@@ -58,7 +58,7 @@ export async function describeSite({
     "Compare the host keys with what `ssh-keygen -l -f /etc/ssh/ssh_host_ed25519_key` shows on each console:":
       columns(machines.map(({ hostKey, hostname }) => [hostname, fingerprint(hostKey)])),
     "Left out of kolla-ansible's configuration:": kolla?.leftOut() ?? [],
-    "Check or fill in:": [...draft.open].map((each) => each.join(": ")),
+    "Check or fill in:": draft.open.map((each) => each.join(": ")),
   };
   const report = Object.entries(parts)
     .filter(([, lines]) => lines.length > 0)

@@ -11,7 +11,7 @@ import { BUILT_IN } from "../../../components/services";
 import { asMap, Inventory, type Variables } from "./ansible";
 import type { Draft } from "./draft";
 import type { Hints } from "./networks";
-import { hostIds, PROVIDER_EXAMPLE } from "./propose";
+import { askProviderNetworks, hostIds } from "./propose";
 
 const GROUPS = {
   control: "controller",
@@ -210,7 +210,7 @@ export class Kolla {
         onCompute,
       })),
     );
-    draft.ask("providerNetworks", null, PROVIDER_EXAMPLE.replace("NAME", "physnet1"));
+    askProviderNetworks(draft, "physnet1");
     draft.set("hosts", []);
     const ids = hostIds(
       hosts.map(({ address }) => address),

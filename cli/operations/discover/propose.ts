@@ -23,8 +23,13 @@ import {
 
 type Networks = ReadonlyMap<NetworkName, string>;
 
-export const PROVIDER_EXAMPLE = `add the networks for floating IPs and servers (docs/networks.md)
-- {name: external, physicalNetwork: NAME, vlan: 140, external: true, subnets: [{cidr: 203.0.113.0/24, gateway: 203.0.113.1}]}`;
+export function askProviderNetworks(draft: Draft, physical: string): void {
+  draft.askLike(
+    "providerNetworks",
+    `- {name: external, physicalNetwork: ${physical}, vlan: 140, external: true, subnets: [{cidr: 203.0.113.0/24, gateway: 203.0.113.1}]}`,
+    "add the networks for floating IPs and servers (docs/networks.md)",
+  );
+}
 
 export function propose(
   draft: Draft,
@@ -52,7 +57,7 @@ export function propose(
       [{ name: "trunk", interface: trunk.name }],
       `does ${trunk.name} carry the VLANs for servers?`,
     );
-    draft.ask("providerNetworks", null, PROVIDER_EXAMPLE.replace("NAME", "trunk"));
+    askProviderNetworks(draft, "trunk");
   } else if (!networks.has("external")) {
     draft.ask(
       "physicalNetworks",

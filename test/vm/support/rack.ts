@@ -92,6 +92,7 @@ export function fillIn(): void {
     ),
     ...{ physicalNetworks: undefined, providerNetworks: undefined, monitoring: undefined },
   });
+  fs.writeFileSync(FILE, stackText().replace(/^ *# CHECK: .*\n/gm, ""));
 }
 
 /** As root, also before `up`. */
