@@ -156,10 +156,15 @@ command("init", "write a site's own project into this folder")
   .addOption(
     new Option(
       "--from-kolla <folder>",
-      "take hosts, roles, VIPs and services from kolla-ansible's inventory and globals.yml",
+      "take hosts, networks, storage and services from the folder with kolla-ansible's globals.yml",
     )
       .implies({ backend: "inventory" })
       .conflicts(["keystoneOnly", "oneHost"]),
+  )
+  .option(
+    "--inventory <path>",
+    "for --from-kolla: a file or folder, as for kolla-ansible -i; you can repeat it (default: the one in that folder)",
+    (each: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), each],
   )
   .option("--ssh-config <file>", "for --discover, instead of ~/.ssh/config")
   .option("--name <name>", "the project's name (default: that of the folder)")

@@ -34,6 +34,10 @@ export async function run(
   checkNames(site);
   checkFolder(Object.keys(projectFiles(site)));
   const describes = sources.discover ?? sources.fromKolla;
+  if (sources.inventory && sources.fromKolla === undefined)
+    throw new Error(
+      "--inventory: it names the inventory of kolla-ansible. Fix: add --from-kolla FOLDER",
+    );
   if (describes && backend !== "inventory")
     throw new Error(
       `--backend: ${backend} creates its own hosts. Fix: leave it out, to describe existing servers`,
@@ -133,7 +137,8 @@ function nextSteps(
     "",
     first,
     ...(fullName === "dev" ? [] : [`  export STACK=${fullName}`]),
-    ...(isEmpty ? ["  ./cloud config check", "  ./cloud host install --all"] : []),
+    ...(isFound ? ["  ./cloud config check"] : []),
+    ...(isEmpty ? ["  ./cloud host install --all"] : []),
     ...(isFound && !isEmpty
       ? [
           "  ./cloud config set secrets.pacemaker-bmc --secret    # the BMCs' password",

@@ -5,6 +5,7 @@ import { PACKAGE } from "../../components/util/paths";
 import manifest from "../../package.json";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { programOfGuide, Site } from "../support/site";
+import { GLOBALS, MULTINODE, writeSite } from "../unit/support/kolla";
 
 // The packed files in a site's folder, up to the preview.
 
@@ -142,6 +143,18 @@ for (const flags of [
     );
   });
 }
+
+test("init --from-kolla keeps its marks and examples in place, and config check lists them", async (t) => {
+  const site = await installed(t);
+  const folder = writeSite(t, { "globals.yml": GLOBALS, hosts: MULTINODE, old: MULTINODE });
+  await site.run(`${INIT} --from-kolla ${folder} --inventory ${folder}/hosts`);
+  const text = site.read("Pulumi.dev.yaml");
+  t.regex(text, /FILL IN.*\n +openstack-ha:providerNetworks:\n +# - \{name: external/);
+  t.regex(text, /openstack-ha:seed:\n +secure: /);
+  const errors = await site.run("./cloud config check --json | jq -r '.errors[]' || true");
+  t.regex(errors, /hosts\[4\]\.ssh\.hostKey: FILL IN/);
+  t.notRegex(errors, /^openstack-ha:/m);
+});
 
 test("Pulumi finds no need for libvirt's plugin in the package", async (t) => {
   const site = await installed(t);

@@ -1,24 +1,33 @@
-import { columns } from "../../../components/util/text";
+import { columns, printable } from "../../../components/util/text";
 import { fingerprint } from "../../../components/guards/precheck/judge";
 import { isBmcPassword } from "../../../components/config/secret-names";
 import { askSecret } from "../../terminal";
 import { Draft } from "./draft";
 import { askBmcs, bmcsAmong, proposeEmpty } from "./empty";
-import { Kolla } from "./kolla";
-import { lookAt } from "./machine";
+import { convert } from "./kolla";
+import { lookAt, type Machine } from "./machine";
 import { propose } from "./propose";
 
 export interface Sources {
   /** True: the hosts of kolla-ansible's inventory. */
   readonly discover?: readonly string[] | true;
   readonly fromKolla?: string;
+  readonly inventory?: readonly string[];
   readonly sshConfig?: string;
+}
+
+interface Found {
+  readonly machines?: readonly Machine[];
+  readonly bmcPassword?: string;
+  /** Parts of the report, by their titles. */
+  readonly account?: Record<string, string[]>;
 }
 
 /** A stack file from what a site has, and what to tell its operator. */
 export async function describeSite({
   discover,
   fromKolla,
+  inventory,
   sshConfig,
 }: Sources): Promise<{ text: string; report: string; bmcPassword?: string }> {
   if (discover === true && fromKolla === undefined)
@@ -29,25 +38,14 @@ export async function describeSite({
     throw new Error(
       "--discover: with --from-kolla, the hosts come from the inventory. Fix: leave out their names",
     );
-  const kolla = fromKolla === undefined ? undefined : new Kolla(fromKolla);
-  const targets =
-    discover === true
-      ? kolla?.targets
-      : discover?.flatMap((each) => each.split(/[\s,]+/)).filter(Boolean);
-  const bmcs = targets && !kolla ? await bmcsAmong(targets) : undefined;
-  const bmcPassword = bmcs && (await passwordOfBmcs());
-  const machines = targets && !bmcs ? await lookAt(targets, sshConfig) : [];
   const draft = new Draft();
-  if (bmcs) proposeEmpty(draft, await askBmcs(bmcs, bmcPassword!));
-  else if (targets)
-    propose(
-      draft,
-      machines,
-      kolla?.hosts.map(({ roles }) => roles),
-      kolla?.hints,
-    );
-  else kolla?.describeHosts(draft);
-  kolla?.describeCloud(draft);
+  const {
+    account,
+    bmcPassword,
+    machines = [],
+  }: Found = fromKolla === undefined
+    ? await describeServers(draft, discover as readonly string[], sshConfig)
+    : await convert(draft, { discover: discover === true, fromKolla, inventory, sshConfig });
   draft.set(
     "monitoring",
     { enabled: true },
@@ -57,13 +55,30 @@ export async function describeSite({
   const parts = {
     "Compare the host keys with what `ssh-keygen -l -f /etc/ssh/ssh_host_ed25519_key` shows on each console:":
       columns(machines.map(({ hostKey, hostname }) => [hostname, fingerprint(hostKey)])),
-    "Left out of kolla-ansible's configuration:": kolla?.leftOut() ?? [],
+    ...account,
     "Check or fill in:": draft.open.map((each) => each.join(": ")),
   };
   const report = Object.entries(parts)
     .filter(([, lines]) => lines.length > 0)
-    .map(([title, lines]) => `${[title, ...lines].join("\n  ")}\n`);
+    .map(([title, lines]) => `${[title, ...lines.map(printable)].join("\n  ")}\n`);
   return { text: String(draft), report: report.join("\n"), ...(bmcPassword && { bmcPassword }) };
+}
+
+async function describeServers(
+  draft: Draft,
+  names: readonly string[],
+  sshConfig?: string,
+): Promise<Found> {
+  const targets = names.flatMap((each) => each.split(/[\s,]+/)).filter(Boolean);
+  const bmcs = await bmcsAmong(targets);
+  if (bmcs) {
+    const bmcPassword = await passwordOfBmcs();
+    proposeEmpty(draft, await askBmcs(bmcs, bmcPassword));
+    return { bmcPassword };
+  }
+  const machines = await lookAt(targets, sshConfig);
+  propose(draft, machines);
+  return { machines };
 }
 
 /** Fencing will use it too, so it has to be one that the stack accepts. */

@@ -1,4 +1,4 @@
-import type { NetworkName, PortName } from "../../../components/config";
+import type { NetworkName } from "../../../components/config";
 import { formatCidr, parseCidr } from "../../../components/config/network";
 import { contains } from "../../../components/config/spans";
 import type { Link } from "../../../components/guards/precheck/facts";
@@ -7,7 +7,7 @@ import type { Machine } from "./machine";
 /** Which of the servers' networks and ports may serve what. */
 
 /** Names of interfaces that the operator has chosen already. */
-export type Hints = Readonly<Partial<Record<PortName, string>>>;
+export type Hints = Readonly<Partial<Record<NetworkName, string | undefined>>>;
 
 /** A machine's address and interface on a network. */
 export function attachment(
@@ -61,21 +61,17 @@ export function purposes(machines: readonly Machine[], hints: Hints): Map<Networ
 }
 
 /** For Open vSwitch: a spare port, or else one whose VLANs the host uses, or else a Linux bridge. */
-export function providerPort(
-  { addresses, links }: Machine,
-  hints: Hints,
-): { link: Link; isSpare: boolean } | undefined {
+export function providerPort({
+  addresses,
+  links,
+}: Machine): { link: Link; isSpare: boolean } | undefined {
   const usable = links.filter(
     ({ carrier, master, name }) =>
       carrier && !master && !/^(?:lo$|docker|virbr|veth|tap|enx|usb|idrac)/.test(name),
   );
   const bare = usable.filter(({ name }) => !addresses.some(({ nic }) => nic === name));
   const spare = bare.filter(({ name }) => !links.some(({ parent }) => parent === name));
-  const link =
-    links.find(({ name }) => name === hints.provider) ??
-    spare[0] ??
-    bare[0] ??
-    usable.find(({ kind }) => kind === "bridge");
+  const link = spare[0] ?? bare[0] ?? usable.find(({ kind }) => kind === "bridge");
   return link && { link, isSpare: spare.includes(link) };
 }
 

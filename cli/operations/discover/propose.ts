@@ -31,15 +31,17 @@ export function askProviderNetworks(draft: Draft, physical: string): void {
   );
 }
 
-export function propose(
-  draft: Draft,
-  machines: readonly Machine[],
-  roles = proposedRoles(machines),
-  hints: Hints = {},
-): void {
+/** What a site has decided already. The caller then also describes its VIPs and physical networks. */
+interface Decided {
+  readonly roles: readonly (readonly Role[])[];
+  readonly hints: Hints;
+}
+
+export function propose(draft: Draft, machines: readonly Machine[], decided?: Decided): void {
   refuseTwins(machines);
-  const networks = purposes(machines, hints);
-  const ports = machines.map((each) => providerPort(each, hints));
+  const roles = decided?.roles ?? proposedRoles(machines);
+  const networks = purposes(machines, decided?.hints ?? {});
+  const ports = machines.map((each) => (decided ? undefined : providerPort(each)));
   const external = networks.get("external");
   if (external && !ports.every((port) => port?.isSpare)) {
     networks.delete("external");
@@ -50,6 +52,7 @@ export function propose(
   if (controllers < 3)
     draft.set("highAvailability", false, "High availability needs three controllers.");
   proposeNetworks(draft, machines, networks);
+  if (!decided) proposeAddresses(draft, machines, networks);
   const trunk = networks.has("external") || ports.includes(undefined) ? undefined : ports[0]!.link;
   if (trunk) {
     draft.ask(
@@ -58,7 +61,7 @@ export function propose(
       `does ${trunk.name} carry the VLANs for servers?`,
     );
     askProviderNetworks(draft, "trunk");
-  } else if (!networks.has("external")) {
+  } else if (!networks.has("external") && !decided) {
     draft.ask(
       "physicalNetworks",
       null,
@@ -191,6 +194,9 @@ function proposeNetworks(draft: Draft, machines: readonly Machine[], networks: N
       ...(contains(cidr, gateway) && { gateway }),
     });
   }
+}
+
+function proposeAddresses(draft: Draft, machines: readonly Machine[], networks: Networks): void {
   const taken = new Set(machines.flatMap((each) => [...each.taken, each.bmc, each.gateway]));
   const free = (cidr: string): string => {
     let address = parseCidr(cidr)!.base + 5;
