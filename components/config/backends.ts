@@ -1,7 +1,9 @@
 import { hasOneController } from "./availability";
 import type { Cloud } from "./cloud";
 import { hasCompute } from "./layout";
-import { type Candidate, checkNames, type Report } from "./rules";
+import { formatAddress, parseCidr } from "./network";
+import { type Candidate, checkNames, type PlacedHost, type Report } from "./rules";
+import { networkNames } from "./schema";
 
 /** Where images, volumes and the servers' disks are (docs/storage-choices.md), and the rules for that. */
 
@@ -53,6 +55,13 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
         "LVM's volumes are on one controller, and Cinder moves between them",
         "use it only with one controller",
       );
+    const other = driver.includes(".lvm.") && hostAt(candidate, options.target_ip_address);
+    if (other && !other.roles.includes("controller"))
+      warn(
+        `volumeBackends[${i}].options.target_ip_address`,
+        `it is an address of ${other.name}, but LVM's volumes are on the controller, so no server could attach one`,
+        "set the controller's address, and create the volume group there",
+      );
     const unset = NFS_OPTIONS.filter((option) => !(option in options));
     if (driver.endsWith(".NfsDriver") && unset.length > 0)
       warn(
@@ -69,6 +78,16 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
         "remove it, and list its name in secrets",
       );
   }
+}
+
+/** The host that has this address, on any network. */
+function hostAt({ hosts, settings }: Candidate, address: unknown): PlacedHost | undefined {
+  return hosts.find(({ addresses, id }) =>
+    networkNames.some((name) => {
+      const cidr = parseCidr(settings.networks?.[name]?.cidr ?? "");
+      return cidr && (addresses[name] ?? formatAddress(cidr.base + id)) === address;
+    }),
+  );
 }
 
 function checkCeph(candidate: Candidate, report: Report): void {

@@ -215,6 +215,14 @@ function checkProviderPorts(
     each.name === EXTERNAL ? external : (providerPorts[each.name] ?? each.interface),
   );
   for (const [i, port] of ports.entries()) {
+    if (port === "lo" && !told.has(port)) {
+      told.add(port);
+      report(
+        "physicalNetworks",
+        `${own[i]!.name} has the loopback device lo as its port, which leads nowhere`,
+        "name a port, a bond or a Linux bridge",
+      );
+    }
     if (port === undefined || ports.indexOf(port) === i || told.has(port)) continue;
     told.add(port);
     report(

@@ -240,7 +240,7 @@ function checkSubnet(
 }
 
 function warnOfLayout({ settings }: Candidate, shape: Shape, warn: Report): void {
-  const { backend, firewall, networks, providerNetworks = [] } = settings;
+  const { backend, firewall, networks, providerNetworks = [], security } = settings;
   if (shape.physicalNetworks.length === 0)
     warn(
       "networks.external",
@@ -249,7 +249,7 @@ function warnOfLayout({ settings }: Candidate, shape: Shape, warn: Report): void
     );
   if (backend === "lab") return;
   if (
-    shape.layout.storage === "management" &&
+    shape.layout.replication === "management" &&
     shape.hosts.filter(({ roles }) => roles.includes("storage")).length > 1
   )
     warn(
@@ -260,7 +260,7 @@ function warnOfLayout({ settings }: Candidate, shape: Shape, warn: Report): void
   if (shape.layout.api === "management" && firewall?.operators.length === 0)
     warn(
       "firewall.operators",
-      "the public VIP is on the management network, so users can also reach SSH and the internal APIs, which have no TLS",
+      `the public VIP is on the management network, so users can also reach SSH and the internal APIs${security?.tls === "required" ? "" : ", which have no TLS"}`,
       "list the networks that you administer the cloud from",
     );
   const ranges = [
