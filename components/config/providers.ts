@@ -44,16 +44,21 @@ export function floatingNetwork(cloud: Configuration): string | undefined {
     : cloud.providerNetworks.find(({ external }) => external)?.name;
 }
 
+export function vlanRanges({ tenantVlans }: PhysicalNetwork): [first: number, last: number][] {
+  return (tenantVlans?.split(",") ?? []).map(
+    (range) => range.split("-").map(Number) as [number, number],
+  );
+}
+
 /** Whether Neutron may put servers or routers into this VLAN. */
 export function usesVlan(
   providers: readonly ProviderNetwork[],
-  { name, tenantVlans = "0-0" }: PhysicalNetwork,
+  physical: PhysicalNetwork,
   vlan: number,
 ): boolean {
-  const [first = 0, last = 0] = tenantVlans.split("-").map(Number);
   return (
-    (first <= vlan && vlan <= last) ||
-    providers.some((each) => each.physicalNetwork === name && each.vlan === vlan)
+    vlanRanges(physical).some(([first, last]) => first <= vlan && vlan <= last) ||
+    providers.some((each) => each.physicalNetwork === physical.name && each.vlan === vlan)
   );
 }
 
@@ -122,13 +127,22 @@ function checkPhysical(
         "set it here, or in providerPorts of each host",
       );
   }
-  const [first = 1, last = 1] = tenantVlans?.split("-").map(Number) ?? [];
-  if (first > last || last > 4094)
-    report(
-      `${path}.tenantVlans`,
-      `${first}-${last} is not a range of VLANs`,
-      "use 1 to 4094, the lower one first",
-    );
+  const ranges = vlanRanges(physical);
+  for (const [i, [first, last]] of ranges.entries()) {
+    const twin = ranges.slice(0, i).find(([start, end]) => start <= last && first <= end);
+    if (first > last || last > 4094)
+      report(
+        `${path}.tenantVlans`,
+        `${first}-${last} is not a range of VLANs`,
+        "use 1 to 4094, the lower one first",
+      );
+    else if (twin)
+      report(
+        `${path}.tenantVlans`,
+        `${first}-${last} overlaps with ${twin.join("-")}`,
+        "join the two",
+      );
+  }
   const own = networkNames.find((each) => usesVlan([], physical, networks?.[each]?.vlan ?? -1));
   if (own)
     report(

@@ -208,7 +208,7 @@ designate_ns_record: [ns1.example.org.]
 neutron_dns_domain: vm.example.org.`,
     "config/neutron.conf": "[DEFAULT]\nglobal_physnet_mtu = 9000",
     "config/neutron/ml2_conf.ini":
-      "[ml2]\npath_mtu = 8000\nphysical_network_mtus = physnet2:1500\n[ml2_type_vlan]\nnetwork_vlan_ranges = physnet1:200:299,physnet2",
+      "[ml2]\npath_mtu = 8000\nphysical_network_mtus = physnet2:1500\n[ml2_type_vlan]\nnetwork_vlan_ranges = physnet1:200:299,physnet2,physnet1:400:409",
   });
   const gaps = [...site.marks.matchAll(/^(hosts\[(\d)\]\.addresses\.(\w+)): FILL IN/gm)];
   const cloud = filledIn(site, {
@@ -229,7 +229,7 @@ neutron_dns_domain: vm.example.org.`,
     layout: { api: "api", storage: "tunnel" },
     networks: { tunnel: { mtu: 8000 } },
     physicalNetworks: [
-      { interface: "eno3", mtu: 9000, onCompute: true, tenantVlans: "200-299" },
+      { interface: "eno3", mtu: 9000, onCompute: true, tenantVlans: "200-299,400-409" },
       { mtu: 1500, onCompute: false },
     ],
     tls: { name: "cloud.example.org" },
@@ -314,10 +314,7 @@ cinder_ceph_backends:
 test.serial("layouts that the cloud lacks are marked", async (t) => {
   const { marks } = await converted(t, `${WITH_CEPH + LVM}ceph_nova_user: nova`, {
     multinode: `${MULTINODE}[storage:children]\ncompute`,
-    "config/neutron/ml2_conf.ini":
-      "[ml2_type_vlan]\nnetwork_vlan_ranges = physnet1:200:209,physnet1:300:309",
   });
-  t.regex(marks, /Left out: 300-309/);
   t.regex(marks, /Nova had the user nova/);
   t.regex(marks, /LVM on cmp1, cmp2/);
   t.regex(marks, /backs up volumes to ceph/);

@@ -92,6 +92,7 @@ const ON_REAL_SERVERS: [what: string, changes: Options, has: string[]][] = [
   ["with a CPU model, Nova compares them too", MODEL, ["skip_cpu_compare_on_dest = false"]],
   ["2026.1 migrates memory beside the main connection", { release: "2026.1", "security.tls": "required" }, ["live_migration_parallel_connections = 2"]],
   ["2025.1 migrates without a cipher that changes keys", { release: "2025.1", "security.tls": "required" }, ["tls-disabled-cipher = AES-256-GCM"]],
+  ["projects get several ranges of VLANs", { "physicalNetworks[0].tenantVlans": "200:209, 300 - 309" }, ["network_vlan_ranges = trunk:200:209,trunk:300:309"]],
   ["an array gets all its paths", { volumeBackends: [ARRAY] }, ["volume_use_multipath = true", "use_multipath_for_image_xfer = true", "Wants=multipathd.service"]],
 ];
 
@@ -112,6 +113,8 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["three-servers", { "physicalNetworks[0].interface": undefined }, "node1 needs a port"],
   ["three-servers", { "physicalNetworks[0].tenantVlans": "100-120" }, "would get the VLAN of the management network"],
   ["three-servers", { "physicalNetworks[0].tenantVlans": "140-150" }, "140 is among the tenantVlans"],
+  ["three-servers", { "physicalNetworks[0].tenantVlans": "200-209,125-135" }, "would get the VLAN of the storage network"],
+  ["three-servers", { "physicalNetworks[0].tenantVlans": "200-209,209-300" }, "209-300 overlaps with 200-209"],
   ["three-servers", { [`${SUBNET}.gateway`]: "203.0.113.200" }, "contains the gateway"],
   ["three-servers", { [`${SUBNET}.pool.end`]: "203.0.114.1" }, "is not a range of 203.0.113.0/24"],
   ["three-servers", { [`${SUBNET}.cidr`]: "203.0.113.1/24" }, "is not a network"],

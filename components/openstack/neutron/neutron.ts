@@ -1,3 +1,4 @@
+import { vlanRanges } from "../../config/providers";
 import type { IniSections } from "../../util/render";
 import type { Cloud } from "../../config";
 import { timeoutsOf } from "../../config/timeouts";
@@ -149,7 +150,11 @@ function ml2Conf(cloud: Cloud): IniSections {
     },
     ml2_type_vlan: {
       network_vlan_ranges: physical
-        .map(({ name, tenantVlans }) => [name, ...(tenantVlans?.split("-") ?? [])].join(":"))
+        .flatMap((each) =>
+          each.tenantVlans
+            ? vlanRanges(each).map((range) => [each.name, ...range].join(":"))
+            : each.name,
+        )
         .join(),
     },
     ovn: {

@@ -62,14 +62,15 @@ const physicalNetwork = z.strictObject({
     "Whether compute hosts have it too, besides network hosts. Default true.",
   ),
   tenantVlans: text(
-    /^[1-9]\d{0,3}-[1-9]\d{0,3}$/,
+    /^[1-9]\d{0,3}-[1-9]\d{0,3}(?:,[1-9]\d{0,3}-[1-9]\d{0,3})*$/,
     "is not a range of VLANs",
-    "write the first and the last, such as 200-299",
-    (range) => range.replace(/\s*[-:–]\s*/, "-"),
+    "write the first and the last, such as 200-299, and commas between several ranges",
+    (range) => range.replace(/\s*[-:–]\s*/g, "-").replace(/\s*,\s*/g, ","),
   )
     .meta({
-      description: "VLANs for the networks that projects create. Default none: they use tunnels.",
-      examples: ["200-299"],
+      description:
+        "VLANs for the networks that projects create: one range, or several with commas. Default none: they use tunnels.",
+      examples: ["200-299", "200-209,300-309"],
     })
     .optional(),
 });

@@ -127,12 +127,7 @@ function describePhysical(
     );
 
   if (ranges.length === 0) return;
-  draft.set(`${at}.tenantVlans`, ranges[0]);
-  if (ranges.length > 1)
-    draft.doubt(
-      `${at}.tenantVlans`,
-      `only one range fits here. Left out: ${ranges.slice(1).join(", ")}`,
-    );
+  draft.set(`${at}.tenantVlans`, ranges.join());
   const types =
     overrides.option(ML2_CONF, "ml2", "tenant_network_types") ??
     settings.text("neutron_tenant_network_types");
