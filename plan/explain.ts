@@ -1,7 +1,7 @@
 import { findService, service, servicesIn, servicesOf } from "../components/core/catalogue";
 import { hostsRunning } from "../components/core/runs-on";
 import type { Service } from "../components/core/service";
-import { openPorts } from "../components/core/ports";
+import { openPorts, portAt } from "../components/core/ports";
 import type { Cloud, HostConfig } from "../components/config";
 import { chooseAmong, didYouMean } from "../components/config/errors";
 import type { StepDocument } from "../components/core/document";
@@ -105,8 +105,10 @@ function ports(cloud: Cloud, entry: Service): string[] {
   ].map(({ port, protocol, purpose }) => `${port}/${protocol} ${purpose}`);
   const offering = entry.name === "haproxy" ? servicesIn(cloud) : [entry];
   const frontends = offering.flatMap((each) => each.frontends ?? []);
-  const offered = frontends.flatMap(({ name, port, vips }) =>
-    vips.map((vip) => `${cloud.vips[vip]}:${port}, the ${vip} VIP, as ${name}`),
+  const offered = frontends.flatMap((each) =>
+    each.vips.map(
+      (vip) => `${cloud.vips[vip]}:${portAt(cloud, vip, each)}, the ${vip} VIP, as ${each.name}`,
+    ),
   );
   return [...own, ...offered];
 }

@@ -1,5 +1,5 @@
 import type { NetworkName } from "./cloud";
-import { hasCompute, portsNeeded, layoutOf } from "./layout";
+import { hasCompute, hasOneVip, portsNeeded, layoutOf } from "./layout";
 import { HYPERVISOR_ID, HYPERVISOR_IS_ON } from "./libvirt";
 import {
   formatAddress,
@@ -296,6 +296,7 @@ function claimVips({ settings: { networks, vips } }: Candidate, book: AddressBoo
     const network =
       vip === "public" && networks ? layoutOf(networks, vips!.public).api : "management";
     const path = `vips.${vip}`;
+    if (vip === "public" && network === "management" && hasOneVip({ vips: vips! })) continue;
     const address = book.read(path, vips![vip], network);
     const owner = address && book.claim(network, address, `the ${vip} VIP`);
     if (owner) {

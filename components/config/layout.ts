@@ -116,3 +116,9 @@ export function portsNeeded(shape: Shape, roles: readonly Role[]): readonly Port
   if (hasExternal({ physicalNetworks: physicalNetworksOn(shape, roles) })) needed.push("provider");
   return portNames.filter((port) => needed.includes(port));
 }
+
+/** Whether users and services share one address. */
+export const hasOneVip = ({ vips }: Pick<Cloud, "vips">): boolean => vips.internal === vips.public;
+
+/** With one VIP, users get an API's usual port, and services this much more. Above the proxies' ports, below those that Linux gives out. */
+export const INTERNAL_PORT_OFFSET = 20_000;

@@ -4,6 +4,8 @@ import {
   EXTERNAL,
   hasCompute,
   hasExternal,
+  hasOneVip,
+  INTERNAL_PORT_OFFSET,
   type PhysicalNetwork,
   physicalNetworksOn,
   type Shape,
@@ -92,6 +94,12 @@ export function checkProviders(candidate: Candidate, report: Report, warn: Repor
       "neutron.ipv6Pool",
       `${neutron.ipv6Pool} has no room for a /64 of IPv6`,
       "write a prefix such as 2001:db8:100::/48",
+    );
+  if (settings.vips && hasOneVip({ vips: settings.vips }))
+    warn(
+      "vips.public",
+      `it is also the internal VIP. The internal APIs have their ports plus ${INTERNAL_PORT_OFFSET}, and only the firewall keeps users from them and from the database`,
+      "use a second address if you have one",
     );
   if (hasCompute(shape.hosts)) warnOfLayout(candidate, shape, warn);
 }

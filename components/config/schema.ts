@@ -626,7 +626,8 @@ const schemaOf = (catalogue: Catalogue) =>
       .strictObject({
         internal: address.describe("Address of the APIs on the management network."),
         public: address.meta({
-          description: "Address of the APIs for users, on any of the networks.",
+          description:
+            "Address of the APIs for users, on any of the networks. It can be the internal one.",
           examples: ["10.77.3.10"],
         }),
       })

@@ -1,5 +1,6 @@
 import type { Cloud, HostConfig } from "../config";
-import { type Port, PROXIED, type Service, tcp } from "./service";
+import { hasOneVip, INTERNAL_PORT_OFFSET } from "../config/layout";
+import { type Frontend, type Port, PROXIED, type Service, tcp } from "./service";
 import { offersTls, type Secured, usesTls } from "./tls-stages";
 
 /** Where daemons listen in each step of `security.tls`. */
@@ -8,6 +9,19 @@ export const LOOPBACK = "127.0.0.1";
 
 /** Where a host's TLS proxy offers a daemon's port. */
 export const proxyPort = (port: number): number => port + 10_000;
+
+/** Where the internal VIP offers an API. The firewall needs a port that tells services from users, and HAProxy one for their CA. */
+export const internalPort = (cloud: Pick<Cloud, "vips">, port: number): number =>
+  hasOneVip(cloud) ? port + INTERNAL_PORT_OFFSET : port;
+
+/** The database is for services alone, and keeps its port. */
+export function portAt(
+  cloud: Pick<Cloud, "vips">,
+  vip: "internal" | "public",
+  { mode, port }: Frontend,
+): number {
+  return vip === "internal" && mode === "http" ? internalPort(cloud, port) : port;
+}
 
 export const MEMCACHED_PORT = 11211;
 

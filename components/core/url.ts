@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig } from "../config";
-import { listenAddress, peerPort } from "./ports";
+import { internalPort, listenAddress, peerPort } from "./ports";
 import { type Secured, usesTls } from "./tls-stages";
 
 /** All URLs. Only this file decides between HTTP and HTTPS. */
@@ -30,7 +30,7 @@ export function vipUrl(
   path = "",
 ): string {
   const { tls, vips } = cloud;
-  const at = port === undefined ? "" : `:${port}`;
+  const at = port === undefined ? "" : `:${vip === "internal" ? internalPort(cloud, port) : port}`;
   return tls && vip === "public"
     ? url("https", tls.name + at, path)
     : url(vip === "internal" && usesTls(cloud) ? "https" : "http", vips[vip] + at, path);

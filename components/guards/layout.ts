@@ -1,6 +1,6 @@
 import type { Cloud, HostConfig } from "../config";
 import { volumeTypes } from "../config/backends";
-import { hasCompute, hasExternal } from "../config/layout";
+import { hasCompute, hasExternal, hasOneVip } from "../config/layout";
 import { deployedCloud, nameOf, type State } from "../core/state";
 import { plannedDisks } from "../openstack/nova-compute/disks";
 import { clusterOf } from "../shared/ceph-client/cluster";
@@ -75,6 +75,10 @@ function ofNetworks(before: Cloud, now: Cloud): string[] {
   if (now.backend === "lab" && ports(before) !== ports(now))
     return [
       "networks: a lab's hosts keep the ports that they were created with. Fix: undo the change, or run ./cloud destroy first",
+    ];
+  if (hasOneVip(before) !== hasOneVip(now))
+    return [
+      `vips: the cloud has ${hasOneVip(before) ? "one VIP" : "two VIPs"}, and its internal APIs can't move to other ports. Fix: ${NEW_CLOUD}`,
     ];
   if (!hasCompute(before.hosts)) return [];
   const found: string[] = [];

@@ -1,11 +1,18 @@
 import { lines } from "../util/render";
-import { encrypted, type Port, type ServiceFiles, type Target, tcp } from "../core/service";
+import {
+  encrypted,
+  type Port,
+  PROXIED,
+  type ServiceFiles,
+  type Target,
+  tcp,
+} from "../core/service";
 import type { Cloud, NetworkName } from "../config";
 import { tenantRanges } from "../config/providers";
 import { contains, isVersion6 } from "../config/spans";
 import { runsOn } from "../core/runs-on";
 import { grouped } from "../util/text";
-import { metricsPorts, openPorts } from "../core/ports";
+import { metricsPorts, openPorts, portAt } from "../core/ports";
 import { requiresTls } from "../core/tls-stages";
 import { hostPeers, rolePeers, tunnelPeers } from "./peers";
 
@@ -121,6 +128,7 @@ function peersChain(target: Target): string[] {
       cloud,
       own.flatMap((each) => each.ports),
     ),
+    ...movedPorts(cloud, own),
     { ...tcp(host.ssh.port, "SSH", encrypted("SSH, a key")), peers: "operators", from: "all" },
   ];
   const openTo = (who: Port["peers"]): string[] =>
@@ -128,7 +136,7 @@ function peersChain(target: Target): string[] {
   const apis = own
     .flatMap(({ frontends = [] }) => frontends)
     .filter(({ endpoint }) => endpoint)
-    .map(({ port }) => port);
+    .map((frontend) => portAt(cloud, "internal", frontend));
   const forOperators = [
     ...openTo("operators"),
     ...(apis.length > 0 ? [`ip daddr ${cloud.vips.internal} tcp dport ${set(apis)}`] : []),
@@ -161,6 +169,16 @@ function peersChain(target: Target): string[] {
     ),
     ...to(ports).map((port) => `${port} drop`),
   ]);
+}
+
+/** The internal APIs at a single VIP. With two, they have the ports of their daemons, which are listed already. */
+function movedPorts(cloud: Cloud, services: Target["services"]): Port[] {
+  return services
+    .flatMap(({ frontends = [] }) => frontends)
+    .filter(
+      (each) => each.vips.includes("internal") && portAt(cloud, "internal", each) !== each.port,
+    )
+    .map((each) => ({ ...tcp(portAt(cloud, "internal", each), each.name, PROXIED), from: "all" }));
 }
 
 /** Hosts reach the ports that their roles need. Other machines on their networks reach only those that are for all. */

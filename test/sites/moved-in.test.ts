@@ -1,11 +1,21 @@
 import test from "ava";
 import type { Json } from "../../components/access/openstack";
-import { Site, smallSite } from "./support/site";
+import { Site, tenant } from "./support/site";
 
 // One cloud with the layouts that sites bring along from kolla-ansible. The tests run in order.
 
+const VIP = "10.91.0.9";
+const LAN = { cidr: "10.91.0.0/24", gateway: "10.91.0.1" };
+
 const site = new Site("movedtest", {
-  ...smallSite("10.91"),
+  highAvailability: false,
+  networks: { management: LAN, external: LAN },
+  vips: { internal: VIP, public: VIP },
+  hosts: [
+    { name: "ctl", id: 11, roles: ["controller", "network"] },
+    { name: "cmp1", id: 21, roles: ["compute"] },
+    { name: "cmp2", id: 22, roles: ["compute"] },
+  ],
   ceph: { enabled: false },
   physicalNetworks: [{ name: "lan", tenantVlans: "200-200,300-300" }],
 });
@@ -18,9 +28,7 @@ test.serial("the cloud is healthy", async (t) => {
 
 test.serial("projects get the VLANs of both ranges, and then tunnels", async (t) => {
   const api = await site.admin();
-  t.teardown(() =>
-    api.removeAll("network", "/v2.0/networks", "networks", ({ name }) => name === "ranges"),
-  );
+  // They stay, so that the later tests' servers use tunnels.
   for (let i = 0; i < 3; i++)
     await api.post("network", "/v2.0/networks", "network", { network: { name: "ranges" } });
   const all = await api.get<Json[]>("network", "/v2.0/networks", "networks");
@@ -30,6 +38,17 @@ test.serial("projects get the VLANs of both ranges, and then tunnels", async (t)
       .map((each) => each["provider:segmentation_id"]);
   t.deepEqual(ofKind("vlan").sort(), [200, 300]);
   t.not(ofKind("geneve").length, 0);
+});
+
+test.serial("at the one VIP, a server reaches the public APIs and nothing else", async (t) => {
+  const { guests } = await tenant(t, site);
+  const server = await guests.boot("server", "cmp1");
+  // Its key comes from the metadata service, through that VIP.
+  await guests.reached(server);
+  const connect = (port: number): Promise<string> =>
+    guests.ssh(server.floating, `timeout 5 bash -c 'exec 3<>/dev/tcp/${VIP}/${port}'`);
+  await t.notThrowsAsync(connect(5000));
+  for (const port of [22, 3306, 25000, 28775]) await t.throwsAsync(connect(port));
 });
 
 test.serial("nothing has drifted", async (t) => {

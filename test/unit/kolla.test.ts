@@ -178,7 +178,6 @@ ctl2 ansible_host=198.51.100.32 ansible_ssh_common_args='-J gate'
       "hosts[1].addresses.management",
       "hosts[2].name",
       "hosts[2].addresses.tunnel",
-      "vips.public",
       "physicalNetworks[0].interface",
       "providerNetworks",
       "glance.folder",
@@ -190,6 +189,7 @@ ctl2 ansible_host=198.51.100.32 ansible_ssh_common_args='-J gate'
     site.report,
     /hosts: a cloud needs one controller or three.*\n.*the group network is empty/,
   );
+  t.deepEqual(site.options.vips, { internal: "192.0.2.9", public: "192.0.2.9" });
   t.notRegex(site.text, /eth[01]|\{\{/);
 });
 

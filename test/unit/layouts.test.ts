@@ -138,6 +138,7 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["existing-ceph", { "openid.name": "Default" }, "own accounts are in this domain"],
   ["two-servers", { "volumeBackends[0].options.san_password": "x" }, "would be in clear text"],
   ["two-servers", { "volumeBackends[0].options.a": "b\n[c]" }, "one line for values"],
+  ["two-servers", { "vips.public": "10.20.0.10" }, "is not a host address of the api network"],
   ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
 ];
 
@@ -154,6 +155,7 @@ const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
   ["three-servers", {}, /^$/],
   ["three-servers", { "physicalNetworks[0].tenantVlans": "1000-1100", "neutron.distributedFloatingIps": true }, /port forwarding doesn't reach/],
   ["three-servers", { volumeBackends: [{ name: "nfs", driver: "cinder.volume.drivers.nfs.NfsDriver" }] }, /volumes that QEMU can't open/],
+  ["three-servers", { "vips.internal": "10.20.0.9", "vips.public": "10.20.0.9" }, /it is also the internal VIP/],
   ["two-ports", {}, /Corosync can fence/],
   ["three-servers", { "networks.storage": undefined, "networks.replication": { cidr: "10.20.3.0/24" }, "inventory.nics.storage": undefined, "inventory.nics.replication": { name: "eno3" } }, /^(?!.*recovery)/],
   ["three-servers", { firewall: undefined }, /users can also reach SSH and the internal APIs, which have no TLS/],
@@ -197,6 +199,43 @@ test("ordinary spellings give the same cloud", (t) => {
   );
 });
 
+const ONE_VIP = {
+  "vips.internal": "10.20.0.9",
+  "vips.public": "10.20.0.9",
+  services: ["barbican", "designate", "heat", "manila", "object-storage", "octavia"],
+};
+
+for (const tls of ["off", "offered", "required"]) {
+  test(`one VIP with TLS ${tls}: services have ports of their own, which are closed to users`, (t) => {
+    const text = textOn(cloudOf("three-servers", { ...ONE_VIP, "security.tls": tls }), "node1");
+    const numbers = (pattern: RegExp): number[] =>
+      [...text.matchAll(pattern)].flatMap(([, list = ""]) => list.split(", ").map(Number));
+    const bound = numbers(/^ +bind 10\.20\.0\.9:(\d+)/gm);
+    const forUsers = numbers(
+      /^ +ip daddr 10\.20\.0\.9 tcp dport \{ ([\d, ]+) \} accept\n +ip daddr 10\.20\.0\.9 tcp dport \{ 53/gm,
+    );
+    const internal = bound.filter((port) => !forUsers.includes(port));
+    const closed = numbers(/^ +tcp dport \{ (.*) \} tcp flags.* drop$/gm);
+    t.deepEqual(bound, [...new Set(bound)]);
+    t.true(
+      forUsers.includes(5000) && [3306, 25000, 28775].every((port) => internal.includes(port)),
+    );
+    t.deepEqual(
+      internal.filter((port) => !closed.includes(port)),
+      [],
+    );
+    // Public URLs have the certificate's name.
+    t.deepEqual(
+      numbers(/:\/\/10\.20\.0\.9:(\d+)/g).filter((port) => !internal.includes(port)),
+      [],
+    );
+    t.regex(text, /ip saddr \{ 10\.20\.8\.0\/24 \} ip daddr 10\.20\.0\.9 tcp dport \{ 25000,/);
+    t.regex(text, /nova_metadata_port = 28775/);
+    t.regex(text, /acl outside dst_port lt 25000/);
+    t.notRegex(text, /"vip-public|dst 10\.20\.0\.9/);
+  });
+}
+
 test("ranges of both IP versions", (t) => {
   t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));
   t.false(contains("2001:db8::/32", "2001:db9::"));
@@ -216,6 +255,7 @@ const CHANGES: [example: string, changes: Options, refusal: RegExp][] = [
   ["existing-ceph", { ceph: { enabled: false }, "glance.folder": "/srv" }, /has an existing Ceph cluster/],
   ["existing-ceph", { "ceph.external.pools.images": "other" }, /pools.images/],
   ["existing-ceph", { "openid.name": "other" }, /lose their roles/],
+  ["three-servers", ONE_VIP, /has two VIPs, and its internal APIs can't move/],
   ["one-address", { "hosts[5].osds[0].database": undefined }, /keeps its database/],
   ["three-servers", { "physicalNetworks[1]": { name: "more", interface: "eno3" }, ceph: { deviceClass: "ssd", tiers: [{ name: "hdd" }] } }, /^$/],
 ];

@@ -3,7 +3,7 @@ import { hasCompute, servicesIn, servicesOf } from "../../core/catalogue";
 import { openPorts } from "../../core/ports";
 import { leastMemoryMiB } from "../../hosts/memory";
 import { uuidFor } from "../../util/render";
-import { portsNeeded, ownNetworks } from "../../config/layout";
+import { hasOneVip, portsNeeded, ownNetworks } from "../../config/layout";
 import { bmcSecret } from "../../config/secret-names";
 import type { Cloud, HostConfig, NicConfig, PortName } from "../../config";
 import {
@@ -615,6 +615,7 @@ function holdersDiffer(known: readonly Known[], { to, mac }: Ping, self: Known):
 function judgeVips(cloud: Cloud, known: readonly Known[]): void {
   if (known.some(({ deployed }) => deployed)) return;
   for (const vip of ["internal", "public"] as const) {
+    if (vip === "public" && hasOneVip(cloud)) return;
     const address = cloud.vips[vip];
     const asker = known.find(({ facts }) =>
       facts.pings.some((ping) => ping.network === "vip" && ping.to === address && ping.small),

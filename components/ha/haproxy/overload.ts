@@ -1,5 +1,6 @@
 import type { Cloud } from "../../config";
 import type { Frontend } from "../../core/service";
+import { fromUsers } from "./section";
 
 /** Requests wait in HAProxy for a free worker, and those that would wait too long are refused at once (docs/decisions/0059). */
 
@@ -27,7 +28,7 @@ export function queueLimits(cloud: Cloud, frontend: Frontend, servers: number): 
   const refused = `${queued}outside overloaded { queue ge ${short} }`;
   return [
     `timeout queue ${60 * cloud.timeFactor}s`,
-    `acl outside dst ${cloud.vips.public}`,
+    `acl outside ${fromUsers(cloud, frontend)}`,
     `acl overloaded date,sub(${until}) lt 0`,
     ...(transfers ? [`acl transfer path_reg '${transfers}'`] : []),
     // The services' requests to each other come first: they finish work that a user has paid for already.

@@ -4,9 +4,9 @@ import { secret } from "../../util/render";
 import type { Frontend, ServiceFile, ServiceFiles, Target } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { identitySecret } from "../../security/identities";
-import { LOOPBACK } from "../../core/ports";
+import { LOOPBACK, portAt } from "../../core/ports";
 import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
-import { proxyServer, section } from "./section";
+import { fromUsers, proxyServer, section } from "./section";
 
 /** HAProxy's part in TLS, and in the protection of logins. */
 
@@ -81,7 +81,7 @@ function internalBinds(cloud: Cloud, frontend: Frontend): string[] {
   if (takesBoth(cloud, frontend)) return [inner("clear"), inner("tls") + ssl];
   // The database has TLS of its own.
   return [
-    `bind ${cloud.vips.internal}:${frontend.port}${requiresTls(cloud) && frontend.mode === "http" ? ssl : ""}`,
+    `bind ${cloud.vips.internal}:${portAt(cloud, "internal", frontend)}${requiresTls(cloud) && frontend.mode === "http" ? ssl : ""}`,
   ];
 }
 
@@ -91,7 +91,7 @@ export function sorter(cloud: Cloud, frontend: Frontend): string[] {
   return [
     section(`listen ${frontend.name}-either`, [
       "mode tcp",
-      `bind ${cloud.vips.internal}:${frontend.port}`,
+      `bind ${cloud.vips.internal}:${portAt(cloud, "internal", frontend)}`,
       "no log",
       "timeout tunnel 1h",
       "tcp-request inspect-delay 10s",
@@ -133,11 +133,12 @@ export function tellOfTls(cloud: Cloud, { mode, tlsPort, vips }: Frontend): stri
 }
 
 /** Only failures count, so a whole office can log in from one address. */
-export function loginLimit(cloud: Cloud, { login }: Frontend): string[] {
+export function loginLimit(cloud: Cloud, frontend: Frontend): string[] {
+  const { login } = frontend;
   if (!login || !usesTls(cloud)) return [];
   return [
     "stick-table type ip size 100k expire 2m store gpc0,gpc0_rate(1m)",
-    `http-request track-sc0 src if METH_POST { dst ${cloud.vips.public} } { path,url_dec -m reg '${login.path}' }`,
+    `http-request track-sc0 src if METH_POST { ${fromUsers(cloud, frontend)} } { path,url_dec -m reg '${login.path}' }`,
     `http-request deny status 429 content-type text/plain string "Too many failed logins. Try again in a minute." hdr Retry-After 60 if { sc0_gpc0_rate ge ${cloud.security.failuresPerMinute} }`,
     `http-response sc-inc-gpc0(0) if { status ${login.refused} }`,
   ];

@@ -34,6 +34,7 @@ import {
 import { operations } from "./operations";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
 import { singleConstraints, singleResources } from "./single";
+import { hasOneVip } from "../../config/layout";
 
 const WATCH = "/usr/local/lib/openstack-ha/watch-external.sh";
 const WATCH_UNIT = unitPath("openstack-ha-external");
@@ -258,7 +259,7 @@ function resourcesXml(target: Target, hosts: readonly Host[]): string {
   return section("resources", [
     ...devicesXml(cloud, hosts),
     virtualIp(cloud, "internal", "management", hosts),
-    virtualIp(cloud, "public", "api", hosts),
+    ...(hasOneVip(cloud) ? [] : [virtualIp(cloud, "public", "api", hosts)]),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.
     `  <clone id="haproxy-clone">
 ${primitive(
@@ -402,7 +403,8 @@ function publicVipPrefers(what: string, condition: Attributes): string {
 /** The <constraints> section: what keeps resources together, apart and in order. */
 function constraintsXml(target: Target): string {
   const { cloud } = target;
-  const vips = ["internal", "public"];
+  // A single VIP has the database's connections, so it doesn't follow pings.
+  const vips = hasOneVip(cloud) ? ["internal"] : ["internal", "public"];
   return section("constraints", [
     // A host must not be trusted to fence itself.
     ...fenced(cloud).map(
@@ -415,8 +417,12 @@ function constraintsXml(target: Target): string {
       (vip) =>
         `  <rsc_colocation id="vip-${vip}-with-haproxy" rsc="vip-${vip}" with-rsc="haproxy-clone" score="INFINITY"/>`,
     ),
-    publicVipPrefers("link", { operation: "ne", value: "no-link" }),
-    publicVipPrefers("answer", { operation: "not_defined" }),
+    ...(hasOneVip(cloud)
+      ? []
+      : [
+          publicVipPrefers("link", { operation: "ne", value: "no-link" }),
+          publicVipPrefers("answer", { operation: "not_defined" }),
+        ]),
     ...vips.map(
       (vip) =>
         `  <rsc_order id="haproxy-then-vip-${vip}" first="haproxy-clone" then="vip-${vip}" kind="Optional"/>`,

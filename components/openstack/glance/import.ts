@@ -6,7 +6,7 @@ import { BARBICAN_PORT } from "../barbican/barbican";
 import { lines } from "../../util/render";
 import type { ServiceFiles } from "../../core/service";
 import { MORE_RULES } from "../../hosts/firewall";
-import { MEMCACHED_PORT, proxyPort, tunnelPort } from "../../core/ports";
+import { internalPort, MEMCACHED_PORT, proxyPort, tunnelPort } from "../../core/ports";
 import { offersTls } from "../../core/tls-stages";
 import { KEYSTONE_PORT } from "../oslo";
 
@@ -67,7 +67,7 @@ function rules(cloud: Cloud, port: number): string {
     "table inet openstack_ha_glance {",
     "    chain connects {",
     "        tcp dport 53 accept",
-    `        ip daddr ${vips.internal} tcp dport { 3306, ${KEYSTONE_PORT}, ${BARBICAN_PORT} } accept`,
+    `        ip daddr ${vips.internal} tcp dport { 3306, ${internalPort(cloud, KEYSTONE_PORT)}, ${internalPort(cloud, BARBICAN_PORT)} } accept`,
     `        ip daddr { 127.0.0.1, ${networks.management.cidr} } tcp dport { ${own.join(", ")} } accept`,
     ...(ceph.enabled
       ? [

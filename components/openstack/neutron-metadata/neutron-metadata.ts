@@ -9,6 +9,9 @@ import { configFolder } from "../api";
 import { dropIn, PERSISTENT } from "../oslo";
 import { chassisOptions, clientPort } from "../ovn/connections";
 import { ovnProbeMs } from "../ovn/ovn";
+import { hasOneVip } from "../../config/layout";
+import { internalPort } from "../../core/ports";
+import { METADATA_PORT } from "../nova/nova";
 
 const CONF = "/etc/neutron/neutron_ovn_metadata_agent.ini";
 const UNIT = "neutron-ovn-metadata-agent";
@@ -76,6 +79,7 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
           metadata_proxy_shared_secret: secret("neutron-metadata"),
           metadata_workers: 1,
           nova_metadata_host: cloud.vips.internal,
+          ...(hasOneVip(cloud) && { nova_metadata_port: internalPort(cloud, METADATA_PORT) }),
           ...(usesTls(cloud) && {
             auth_ca_cert: TRUST_CONTROLLERS,
             nova_metadata_protocol: "https",

@@ -38,6 +38,7 @@ import {
 } from "./upgrade";
 
 export const NOVA_PORT = 8774;
+export const METADATA_PORT = 8775;
 export const CONSOLE_PORT = 6080;
 export const NOVA_OPTIONS = { namespaces: ["nova.conf"], unlisted: ["cinder", "service_user"] };
 
@@ -71,7 +72,7 @@ const service = apiService({
     },
     {
       name: "nova-metadata",
-      port: 8775,
+      port: METADATA_PORT,
       purpose: "metadata, for the agents on the compute hosts",
       check: "/",
       vips: ["internal"],

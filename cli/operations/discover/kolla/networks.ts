@@ -56,13 +56,7 @@ export function describeVips(draft: Draft, site: Site): void {
   const [internal, external] = [vipOf(site, "internal"), vipOf(site, "external")];
   draft.ask("vips", {}, "these are the old cloud's. Choose others if both clouds will run at once");
   draft.take("vips.internal", internal, "kolla_internal_vip_address gives no IPv4 address");
-  if (internal && external === internal)
-    draft.ask(
-      "vips.public",
-      null,
-      "a second free address: users and services don't share one here",
-    );
-  else draft.take("vips.public", external, "kolla_external_vip_address gives no IPv4 address");
+  draft.take("vips.public", external, "kolla_external_vip_address gives no IPv4 address");
 }
 
 function describeCidr(draft: Draft, purpose: Purpose, cidr: string | undefined): void {
