@@ -136,6 +136,13 @@ function checkCeph(candidate: Candidate, report: Report): void {
   if (external) {
     if (external.users.cinder === external.users.glance)
       report("ceph.external.users.glance", "Cinder has the same user", "create one for each");
+    const { cinder, glance, nova } = external.users;
+    if (nova === cinder || nova === glance)
+      report(
+        "ceph.external.users.nova",
+        `${nova === cinder ? "Cinder" : "Glance"} has the same user`,
+        "remove it, or create one for Nova",
+      );
     return;
   }
   if (tiers.length > 0 && !deviceClass)

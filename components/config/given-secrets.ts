@@ -16,7 +16,7 @@ export function receiverSecret({ name, type, url, user }: Receiver): string | un
   return (type === "email" ? user : type === "pagerduty" || !url) ? `alert-${name}` : undefined;
 }
 
-export const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance"];
+const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance", "ceph-nova"];
 
 interface Users extends Partial<
   Pick<Cloud, "backup" | "ldap" | "monitoring" | "openid" | "volumeBackends">
@@ -40,7 +40,8 @@ export function givenSecrets({
 }: Users): string[] {
   return [
     ...(tls?.acme?.variables ?? []).map(acmeSecret),
-    ...(ceph?.external ? CEPH_KEYS : []),
+    ...(ceph?.external ? ["ceph-cinder", "ceph-glance"] : []),
+    ...(ceph?.external?.users.nova ? ["ceph-nova"] : []),
     ...(backup?.accessKey ? ["backup-bucket"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),

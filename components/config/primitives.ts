@@ -103,6 +103,13 @@ export const plainName = (longest: number): z.ZodString =>
     hyphenated,
   ).max(longest);
 
+export const cephUser = text(
+  /^[\w][\w.-]*$/,
+  "is not a user of Ceph",
+  "write its name, such as cinder",
+  (each) => each.replace(/^client\./, ""),
+);
+
 /** An address of IPv4 or IPv6. */
 export const anyAddress = z
   .string()

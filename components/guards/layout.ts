@@ -138,6 +138,7 @@ function ofStorage(before: Cloud, now: Cloud): string[] {
   ): Record<string, string> => ({
     "ceph.external.fsid": fsid,
     "ceph.external.users.cinder": users.cinder,
+    "ceph.external.users.nova": users.nova ?? "Cinder's user",
     "glance.folder": glance.folder ?? "the controller's own disk",
     ...Object.fromEntries(
       Object.entries(pools).map(([use, pool]) => [`ceph.external.pools.${use}`, pool]),

@@ -38,7 +38,7 @@ test.serial("the cloud needs its keys, and then changes nothing in the cluster",
     fsid: await ceph("ceph fsid"),
     monitors: ["10.93.0.41"],
     pools: POOLS,
-    users: { cinder: "os-disks", glance: "os-images" },
+    users: { cinder: "os-disks", glance: "os-images", nova: "os-servers" },
   };
   const options = {
     rbd_ceph_conf: "/etc/ceph/openstack-ha/ceph.conf",
@@ -64,11 +64,13 @@ test.serial("the cloud needs its keys, and then changes nothing in the cluster",
   );
   t.regex(site.console, /secrets.ceph-cinder: is missing/);
 
+  // A volume that attaches shows that it doesn't use Nova's key.
+  const ofNova = `profile rbd pool=${POOLS.vms}, profile rbd pool=${POOLS.images}`;
   for (const [use, user] of Object.entries(external.users))
     await site.setSecret(
       `ceph-${use}`,
       await ceph(
-        `ceph auth get-or-create-key client.${user} mon 'profile rbd' mgr 'profile rbd' osd 'profile rbd'`,
+        `ceph auth get-or-create-key client.${user} mon 'profile rbd' mgr 'profile rbd' osd '${use === "nova" ? ofNova : "profile rbd"}'`,
       ),
     );
   await site.setSecret("volume-array-rbd-pool", ODD_POOL);
@@ -98,6 +100,7 @@ test.serial(
       bootIn(api, guests, "office", "cmp2"),
     ]);
     t.is(await ceph("rbd ls os.vms"), `${shared.id}_disk`);
+    t.regex(await site.on("cmp1", `virsh dumpxml ${shared.id}`), /auth username='os-servers'/);
     t.regex(await ceph(`rbd info os.vms/${shared.id}_disk`), /parent: os.images/);
     for (const [type, pool] of [
       [undefined, POOLS.volumes],

@@ -31,6 +31,7 @@ enable_horizon: no
 enable_neutron_qos: yes
 ceph_cinder_pool_name: "{{ prefix }}-disks"
 prefix: old
+ceph_nova_user: nova
 nova_console: spice
 docker_registry_password: hidden`,
       {
@@ -52,6 +53,7 @@ docker_registry_password: hidden`,
     t.like(cloud.ceph.external, {
       monitors: ["192.0.2.41", "mon2.example.org:7000"],
       pools: { volumes: "new-disks" },
+      users: { nova: "nova" },
     });
     t.like(cloud.hosts[2], {
       name: "ctl3",
@@ -312,10 +314,9 @@ cinder_ceph_backends:
 });
 
 test.serial("layouts that the cloud lacks are marked", async (t) => {
-  const { marks } = await converted(t, `${WITH_CEPH + LVM}ceph_nova_user: nova`, {
+  const { marks } = await converted(t, WITH_CEPH + LVM, {
     multinode: `${MULTINODE}[storage:children]\ncompute`,
   });
-  t.regex(marks, /Nova had the user nova/);
   t.regex(marks, /LVM on cmp1, cmp2/);
   t.regex(marks, /backs up volumes to ceph/);
 });

@@ -139,6 +139,7 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["two-servers", { "volumeBackends[0].options.san_password": "x" }, "would be in clear text"],
   ["two-servers", { "volumeBackends[0].options.a": "b\n[c]" }, "one line for values"],
   ["two-servers", { "vips.public": "10.20.0.10" }, "is not a host address of the api network"],
+  ["existing-ceph", { "ceph.external.users.nova": "cinder" }, "Cinder has the same user"],
   ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
 ];
 
@@ -236,6 +237,29 @@ for (const tls of ["off", "offered", "required"]) {
   });
 }
 
+test("Nova's own user in an existing Ceph has the servers' disks, and Cinder's the volumes", (t) => {
+  const cloud = cloudOf("existing-ceph", {
+    "ceph.external.users.nova": "client.vms",
+    "nova.disks": "ceph",
+    "hosts[0].roles": ["controller", "compute", "network"],
+  });
+  for (const host of ["ctl1", "cmp1"]) {
+    const text = textOn(cloud, host);
+    const [, uuid] = /rbd_secret_uuid = (\S+)\nrbd_user = vms\n/.exec(text)!;
+    t.regex(text, new RegExp(`"nova_secret":"${uuid!}"`));
+    t.regex(text, /--id vms --pool vms ls/);
+    t.regex(text, /\[client\.vms\]\nkey = \$\{secret:ceph-nova\}/);
+  }
+  const text = textOn(cloud, "ctl1");
+  t.regex(
+    text,
+    /compute\/ceph\.client\.cinder\.keyring\n[^/]*\[client\.cinder\][^/]*\[client\.vms\]/,
+  );
+  t.regex(text, /"rbd_options":\[[^\]]*"--id","vms"\]/);
+  t.regex(text, /"ceph-nova vms vms"/);
+  t.notRegex(text, /"ceph-cinder cinder vms"/);
+});
+
 test("ranges of both IP versions", (t) => {
   t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));
   t.false(contains("2001:db8::/32", "2001:db9::"));
@@ -256,6 +280,7 @@ const CHANGES: [example: string, changes: Options, refusal: RegExp][] = [
   ["existing-ceph", { "ceph.external.pools.images": "other" }, /pools.images/],
   ["existing-ceph", { "openid.name": "other" }, /lose their roles/],
   ["three-servers", ONE_VIP, /has two VIPs, and its internal APIs can't move/],
+  ["existing-ceph", { "ceph.external.users.nova": "nova" }, /users.nova: .* Cinder's user/],
   ["one-address", { "hosts[5].osds[0].database": undefined }, /keeps its database/],
   ["three-servers", { "physicalNetworks[1]": { name: "more", interface: "eno3" }, ceph: { deviceClass: "ssd", tiers: [{ name: "hdd" }] } }, /^$/],
 ];

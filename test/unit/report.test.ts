@@ -431,6 +431,20 @@ test.serial(
         volumeBackends: [{ name: "nfs", driver: "nfs.Driver" }],
         secrets: { "openid-client": "secret" },
       }),
+      await planOf({
+        ...readStackFile("Pulumi.laptop.yaml"),
+        hosts: [{ name: "one", id: 11, roles: ["controller", "compute", "network"] }],
+        ceph: {
+          external: {
+            fsid: "0b6e7a52-3c1d-4f0e-9a57-2d8c4e6f1a30",
+            monitors: ["10.20.2.41"],
+            users: { nova: "nova" },
+          },
+        },
+        secrets: Object.fromEntries(
+          ["cinder", "glance", "nova"].map((user) => [`ceph-${user}`, `${"A".repeat(38)}==`]),
+        ),
+      }),
     ];
     const steps = plans.flatMap(stepsOf).map(({ document }) => document);
     // Or taken away, where an option leaves it out.

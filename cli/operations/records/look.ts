@@ -155,7 +155,7 @@ async function stored(cloud: Cloud): Promise<Stored[]> {
   const { pools, tiers } = clusterOf(cloud);
   const all: Stored[] = [];
   for (const pool of new Set([...Object.values(pools), ...tiers.map((tier) => tier.pool)])) {
-    const list = [...rbdOptions(cloud), "ls", "--long", "--format=json", pool].map(quoted);
+    const list = [...rbdOptions(cloud, pool), "ls", "--long", "--format=json", pool].map(quoted);
     // 2: an existing cluster needs no pool for servers with local disks.
     const text = await onController(cloud, `rbd ${list.join(" ")} || test $? = 2`);
     all.push(...(JSON.parse(text || "[]") as Stored[]).map((each) => ({ ...each, pool })));

@@ -1,6 +1,7 @@
 import type { ServiceFiles, Target } from "../../core/service";
 import { keyringFile } from "../../shared/ceph-client/ceph-client";
 import type { Cloud } from "../../config";
+import { type IniSections, merged } from "../../util/render";
 
 /** What differs where nova-compute runs on a controller. There, Nova's API and Cinder own the files at the usual paths. */
 
@@ -17,10 +18,11 @@ export function confPath(host: Host): string {
 }
 
 export function cephKeyring(cloud: Cloud, host: Host): ServiceFiles {
-  const usual = keyringFile(cloud, "cinder", "nova");
-  return cloud.ceph.enabled && isController(host)
-    ? { [OWN_KEYRING]: Object.values(usual)[0]! }
-    : usual;
+  const usual = { ...keyringFile(cloud, "cinder", "nova"), ...keyringFile(cloud, "nova", "nova") };
+  if (!cloud.ceph.enabled || !isController(host)) return usual;
+  const files = Object.values(usual);
+  const content = merged(files.map((file) => file.content as IniSections));
+  return { [OWN_KEYRING]: { ...files[0]!, content } };
 }
 
 /** Lines of its unit. */

@@ -15,7 +15,7 @@ import { checksPatches, hasEnvironment, pythonProgram } from "../../release/envi
 import { others } from "../../secrets/versions";
 import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
 import { usesTls } from "../../core/tls-stages";
-import { startWithCeph } from "../../shared/ceph-client/ceph-client";
+import { keyringPath, startWithCeph } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { sharedLocks, usesMultipath } from "../cinder-backends/attaching";
 import { computeSections } from "../nova/groups";
@@ -29,7 +29,7 @@ import { cephEnvironment, cephKeyring, confPath, OWN_FOLDER } from "./beside-con
 import { reserved } from "./reserve";
 import { awaitEvacuation } from "../instance-ha/instance-ha";
 import { isLeaving } from "../../config/storage";
-import { clusterOf } from "../../shared/ceph-client/cluster";
+import { clusterOf, ownerOfDisks } from "../../shared/ceph-client/cluster";
 import { cipherFile, migrationTls, QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls";
 
 const CONF = "/etc/nova/nova.conf";
@@ -162,7 +162,8 @@ export const novaCompute: Service = {
     },
     {
       files: [
-        "/etc/ceph/ceph.client.cinder.keyring",
+        keyringPath("cinder"),
+        keyringPath("nova"),
         CONF,
         `${OWN_FOLDER}/*`,
         "/etc/systemd/system/nova-compute.service.d/*",
@@ -221,16 +222,26 @@ export const novaCompute: Service = {
 
 function start(target: Target): StepContent {
   const { cloud, host } = target;
+  const hasOwnUser = ownerOfDisks(cloud) === "nova";
   return {
     ...withParams(check(cloud, host), {
+      ...(hasOwnUser && { nova_secret: uuidFor(cloud, "ceph-nova") }),
       files: Object.keys(novaComputeFiles(target)).filter(
         (file) => !WITHOUT_RESTART.includes(file),
       ),
       reason: DRAINED,
       secret: cloud.ceph.enabled ? uuidFor(cloud, "ceph-cinder") : "",
     }),
-    secrets: [...(cloud.ceph.enabled ? ["ceph-cinder"] : []), accountOf(cloud, host)],
-    script: ["nova-compute/start.sh", ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : [])],
+    secrets: [
+      ...(cloud.ceph.enabled ? ["ceph-cinder"] : []),
+      ...(hasOwnUser ? ["ceph-nova"] : []),
+      accountOf(cloud, host),
+    ],
+    script: [
+      ...(hasOwnUser ? ["nova-compute/own-key.sh"] : []),
+      "nova-compute/start.sh",
+      ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : []),
+    ],
   };
 }
 
@@ -406,8 +417,9 @@ function novaComputeConf(target: Target): IniSections {
       ...migrationTls(cloud),
       live_migration_uri: url("qemu+ssh", "nova@%s", `/system?keyfile=${MIGRATION_KEY}`),
       ...(cloud.ceph.enabled && {
-        rbd_secret_uuid: uuidFor(cloud, "ceph-cinder"),
-        rbd_user: clusterOf(cloud).users.cinder,
+        // Cinder names its own for each volume.
+        rbd_secret_uuid: uuidFor(cloud, `ceph-${ownerOfDisks(cloud)}`),
+        rbd_user: clusterOf(cloud).users[ownerOfDisks(cloud)]!,
       }),
       // A server of the machine type q35 needs one for each volume and port. This is Nova's most.
       num_pcie_ports: 28,

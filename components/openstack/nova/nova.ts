@@ -26,7 +26,7 @@ import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
 import { operations } from "./operations";
 import { tempest } from "./tempest";
-import { rbdOptions } from "../../shared/ceph-client/cluster";
+import { clusterOf, rbdOptions } from "../../shared/ceph-client/cluster";
 import { unfinished } from "./unfinished";
 import {
   PRELOAD,
@@ -36,6 +36,7 @@ import {
   releaseVariables,
   upgrade,
 } from "./upgrade";
+import { keyringFile, keyringPath } from "../../shared/ceph-client/ceph-client";
 
 export const NOVA_PORT = 8774;
 export const METADATA_PORT = 8775;
@@ -100,8 +101,12 @@ const service = apiService({
   needsAdmin: "controllers evacuate servers and swap their volumes with it",
   upgrade,
   environment: releaseVariables,
-  files: (cloud) => ({ ...accessFiles(cloud), ...releaseFiles(cloud) }),
-  paths: [PRELOAD, policyPath("nova")],
+  files: (cloud) => ({
+    ...accessFiles(cloud),
+    ...releaseFiles(cloud),
+    ...keyringFile(cloud, "nova", "nova"),
+  }),
+  paths: [PRELOAD, keyringPath("nova"), policyPath("nova")],
   daemons: ["nova-conductor", "nova-novncproxy", "nova-scheduler"],
   restarts: {
     what: "Nova's conductor, scheduler and console proxy",
@@ -123,7 +128,7 @@ const service = apiService({
       disks: hostsWith(cloud, "compute").map((each) => disksOf(cloud, each)),
       identity: keystoneUrl(cloud, "internal"),
       network: vipUrl(cloud, "internal", NEUTRON_PORT),
-      rbd_options: rbdOptions(cloud),
+      rbd_options: rbdOptions(cloud, clusterOf(cloud).pools.vms),
     },
     secrets: ["nova"],
   }),

@@ -27,10 +27,15 @@ const check: Check = (cloud, { roles }) => {
   // Someone else has created its pools and users.
   const more = external && roles.includes("controller");
   const onDisks = [cloud.nova, ...cloud.computeGroups].some(({ disks }) => disks === "ceph");
+  const ofNova = more && users.nova && onDisks ? [pools.vms, pools.images] : [];
   const ofCinder = [
     pools.volumes,
     ...(more
-      ? [pools.images, ...(onDisks ? [pools.vms] : []), ...tiers.map(({ pool }) => pool)]
+      ? [
+          pools.images,
+          ...(onDisks && !users.nova ? [pools.vms] : []),
+          ...tiers.map(({ pool }) => pool),
+        ]
       : []),
   ];
   return {
@@ -40,9 +45,14 @@ const check: Check = (cloud, { roles }) => {
       access: [
         ...ofCinder.map((pool) => `ceph-cinder ${users.cinder} ${pool}`),
         ...(more ? [`ceph-glance ${users.glance} ${pools.images}`] : []),
+        ...ofNova.map((pool) => `ceph-nova ${users.nova!} ${pool}`),
       ],
     },
-    secrets: ["ceph-cinder", ...(more ? ["ceph-glance"] : [])],
+    secrets: [
+      "ceph-cinder",
+      ...(more ? ["ceph-glance"] : []),
+      ...(ofNova.length > 0 ? ["ceph-nova"] : []),
+    ],
     verify: "ceph-client/verify.sh",
   };
 };
@@ -79,7 +89,7 @@ export const cephClient: Service = {
 /** A command that ends in time if Ceph answers. */
 export const listPool = (cloud: Cloud, pool: keyof Cluster["pools"]): readonly string[] => [
   "rbd",
-  ...rbdOptions(cloud),
+  ...rbdOptions(cloud, clusterOf(cloud).pools[pool]),
   "--pool",
   clusterOf(cloud).pools[pool],
   "ls",
@@ -91,8 +101,8 @@ export const startWithCeph = (cloud: Cloud, pool: keyof Cluster["pools"]): strin
 
 /** The key file of one of the store's users, for the account that reads it. */
 export function keyringFile(cloud: Cloud, of: keyof Cluster["users"], group: string): ServiceFiles {
-  if (!cloud.ceph.enabled) return {};
-  return keyOf(clusterOf(cloud).users[of], group, of);
+  const user = clusterOf(cloud).users[of];
+  return cloud.ceph.enabled && user ? keyOf(user, group, of) : {};
 }
 
 export const keyringPath = (user: string): string => `/etc/ceph/ceph.client.${user}.keyring`;

@@ -6,7 +6,7 @@ export interface Cluster {
   readonly conf: string;
   readonly fsid: string;
   readonly pools: Readonly<Record<"images" | "vms" | "volumes", string>>;
-  readonly users: Readonly<Record<"cinder" | "glance", string>>;
+  readonly users: Readonly<Record<"cinder" | "glance", string> & { nova?: string | undefined }>;
   readonly tiers: readonly Readonly<Record<"deviceClass" | "name" | "pool", string>>[];
 }
 
@@ -30,7 +30,7 @@ export function clusterOf(cloud: Cloud): Cluster {
 }
 
 /** What each user may do. `profile rbd` is Ceph's own for block devices. */
-export function capabilities(cloud: Cloud): Record<keyof Cluster["users"], Record<string, string>> {
+export function capabilities(cloud: Cloud): Record<"cinder" | "glance", Record<string, string>> {
   const { pools, tiers } = clusterOf(cloud);
   const writes = (pool: string): string => `profile rbd pool=${pool}`;
   // Nova writes the snapshots of servers to the pool of images.
@@ -45,8 +45,14 @@ export function capabilities(cloud: Cloud): Record<keyof Cluster["users"], Recor
   };
 }
 
-/** The options of `rbd` for Cinder's user. */
-export function rbdOptions(cloud: Cloud): string[] {
-  const { conf, users } = clusterOf(cloud);
-  return [...(cloud.ceph.external ? ["--conf", conf] : []), "--id", users.cinder];
+/** Who has the servers' own disks. */
+export function ownerOfDisks(cloud: Cloud): "cinder" | "nova" {
+  return cloud.ceph.external?.users.nova ? "nova" : "cinder";
+}
+
+/** The options of `rbd` for a pool. Default: those of volumes. */
+export function rbdOptions(cloud: Cloud, pool?: string): string[] {
+  const { conf, pools, users } = clusterOf(cloud);
+  const user = users[pool === pools.vms ? ownerOfDisks(cloud) : "cinder"]!;
+  return [...(cloud.ceph.external ? ["--conf", conf] : []), "--id", user];
 }

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { flag, integer, label, plainName, text } from "../../config/primitives";
+import { cephUser, flag, integer, label, plainName, text } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
 
 /** The next one that is not less. */
@@ -10,9 +10,7 @@ function powerOfTwo(count: number): number {
 const pool = (what: string, name: string) =>
   label("pool name").describe(`Pool of ${what}. Default ${name}.`).default(name);
 const user = (what: string, name: string) =>
-  text(/^[\w][\w.-]*$/, "is not a user of Ceph", "write its name, such as cinder", (each) =>
-    each.replace(/^client\./, ""),
-  )
+  cephUser
     .describe(`User for ${what}. Its key is the secret ceph-${name}. Default ${name}.`)
     .default(name);
 
@@ -45,7 +43,15 @@ const external = z.strictObject({
     .describe("They have to exist.")
     .prefault({}),
   users: z
-    .strictObject({ cinder: user("Cinder and Nova", "cinder"), glance: user("Glance", "glance") })
+    .strictObject({
+      cinder: user("volumes", "cinder"),
+      glance: user("Glance", "glance"),
+      nova: cephUser
+        .describe(
+          "Another user for the servers' own disks. Its key is the secret ceph-nova. Default: Cinder's.",
+        )
+        .optional(),
+    })
     .describe("They have to exist.")
     .prefault({}),
 });
@@ -140,6 +146,11 @@ export const options = {
     },
     "ceph-disks": { kind: "keyfile", meaning: "key of encrypted OSDs", length: 64, fixed: true },
     "ceph-glance": { kind: "cephx", meaning: "images in Ceph" },
+    "ceph-nova": {
+      kind: "cephx",
+      meaning: "servers' disks in an existing Ceph, with ceph.external.users.nova",
+      fixed: true,
+    },
     "ceph-mon": {
       kind: "cephx",
       meaning: "key that Ceph's monitors know each other by",

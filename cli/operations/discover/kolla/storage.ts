@@ -89,12 +89,11 @@ function describeExistingCeph(draft: Draft, site: Site): void {
     { images: glance[0]!.pool, vms: nova[0]!.pool, volumes: cinder[0]!.pool },
     "these are the old cloud's. Create others if both clouds will run at once",
   );
-  draft.set("ceph.external.users", { cinder: cinder[0]!.user, glance: glance[0]!.user });
-  if (nova[0]!.user !== cinder[0]!.user)
-    draft.doubt(
-      "ceph.external.users",
-      `Nova had the user ${nova[0]!.user ?? "of its own"}. Here it has Cinder's, which needs the pool vms too`,
-    );
+  draft.set("ceph.external.users", {
+    cinder: cinder[0]!.user,
+    glance: glance[0]!.user,
+    ...(nova[0]!.user !== cinder[0]!.user && { nova: nova[0]!.user }),
+  });
 
   const more = [...cinder.slice(1), ...rbdSections(site)].filter(
     ({ pool }) => pool !== cinder[0]!.pool,
