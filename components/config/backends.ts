@@ -10,11 +10,15 @@ import { networkNames } from "./schema";
 /** Cinder's backend in Ceph's pool of volumes, and its volume type. */
 export const BACKEND = "ceph";
 
-export const cephBackends = ({ ceph }: Pick<Cloud, "ceph">): string[] =>
+interface WithCeph {
+  readonly ceph: Pick<Cloud["ceph"], "enabled" | "tiers">;
+}
+
+export const cephBackends = ({ ceph }: WithCeph): string[] =>
   ceph.enabled ? [BACKEND, ...ceph.tiers.map(({ name }) => name)] : [];
 
 /** Each has a backend of its name. The first is the default. Without any, the cloud has no Cinder. */
-export function volumeTypes(cloud: Pick<Cloud, "ceph" | "volumeBackends">): string[] {
+export function volumeTypes(cloud: Pick<Cloud, "volumeBackends"> & WithCeph): string[] {
   return [...cephBackends(cloud), ...cloud.volumeBackends.map(({ name }) => name)];
 }
 

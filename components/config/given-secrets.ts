@@ -1,5 +1,6 @@
 import type { Cloud } from "./cloud";
 import { hyphenated } from "./primitives";
+import { backupSecrets } from "./volume-backups";
 
 /** Secrets that other systems know already. */
 
@@ -16,10 +17,18 @@ export function receiverSecret({ name, type, url, user }: Receiver): string | un
   return (type === "email" ? user : type === "pagerduty" || !url) ? `alert-${name}` : undefined;
 }
 
-const CEPH_KEYS: readonly string[] = ["ceph-cinder", "ceph-glance", "ceph-nova"];
+const CEPH_KEYS: readonly string[] = [
+  "ceph-cinder",
+  "ceph-cinder-backup",
+  "ceph-glance",
+  "ceph-nova",
+];
 
 interface Users extends Partial<
-  Pick<Cloud, "backup" | "ldap" | "monitoring" | "openid" | "volumeBackends">
+  Pick<
+    Cloud,
+    "backup" | "ldap" | "monitoring" | "openid" | "services" | "volumeBackends" | "volumeBackups"
+  >
 > {
   readonly catalogue: Cloud["catalogue"];
   readonly ceph?: Pick<Cloud["ceph"], "external">;
@@ -28,20 +37,13 @@ interface Users extends Partial<
 }
 
 /** Those that a cloud needs, besides the passwords of BMCs. */
-export function givenSecrets({
-  backup,
-  catalogue,
-  ceph,
-  ldap,
-  monitoring,
-  openid,
-  tls,
-  volumeBackends = [],
-}: Users): string[] {
+export function givenSecrets(users: Users): string[] {
+  const { backup, catalogue, ceph, ldap, monitoring, openid, tls, volumeBackends = [] } = users;
   return [
     ...(tls?.acme?.variables ?? []).map(acmeSecret),
     ...(ceph?.external ? ["ceph-cinder", "ceph-glance"] : []),
     ...(ceph?.external?.users.nova ? ["ceph-nova"] : []),
+    ...backupSecrets(users),
     ...(backup?.accessKey ? ["backup-bucket"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),

@@ -103,6 +103,9 @@ export const plainName = (longest: number): z.ZodString =>
     hyphenated,
   ).max(longest);
 
+/** Where backups of volumes are, unless `volumeBackups` names another place. */
+export const BACKUPS_IN_CEPH = { pool: "backups", user: "cinder-backup" } as const;
+
 export const cephUser = text(
   /^[\w][\w.-]*$/,
   "is not a user of Ceph",

@@ -30,6 +30,7 @@ import { checkProviders } from "./providers";
 import { flawOf, givenSecrets } from "./given-secrets";
 import { checkBackends } from "./backends";
 import { checkLogin } from "./login";
+import { checkVolumeBackups } from "./volume-backups";
 
 /** Every rule that the schema cannot say, because it needs more than one value. */
 export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warnings", Mistake[]> {
@@ -53,6 +54,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkStore(candidate, report);
   checkPlacement(candidate, report);
   checkBackends(candidate, report, warn);
+  checkVolumeBackups(candidate, report, warn);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
   checkImages(candidate, report);
   checkGroups(candidate, report, warn);

@@ -1,5 +1,5 @@
 import test from "ava";
-import { eventually, type Json } from "../../components/access/openstack";
+import { eventually, type Json, type Thing } from "../../components/access/openstack";
 import { uuidFor } from "../../components/util/render";
 import { Cluster } from "../storage/support/cluster";
 import { planOf } from "../unit/support/plan";
@@ -24,7 +24,7 @@ test.before(async () => {
   const hosts = [{ name: "ceph", id: 41, roles: ["controller", "compute", "storage"] }];
   await cluster.up(await planOf({ ...smallSite("10.93"), hosts }), ["ceph"]);
   await ceph(
-    `for pool in os.{images,vms,volumes,fast} '${ODD_POOL}'; do ceph osd pool create "$pool" 4; rbd pool init "$pool"; done`,
+    `for pool in os.{images,vms,volumes,fast,backups} '${ODD_POOL}'; do ceph osd pool create "$pool" 4; rbd pool init "$pool"; done`,
   );
 });
 
@@ -128,6 +128,43 @@ test.serial("a server keeps its disk if Nova chooses a host with other disks", a
   );
   t.is(await hostOf(api, server), "cmp1");
   t.is(await guests.ssh(server.floating, readNote("/dev/vda")), "kept");
+});
+
+test.serial("a backup goes to a pool of that cluster, and restores a volume", async (t) => {
+  await site.setSecret(
+    "ceph-cinder-backup",
+    await ceph(
+      "ceph auth get-or-create-key client.os-saver mon 'profile rbd' osd 'profile rbd pool=os.backups'",
+    ),
+  );
+  t.is(
+    await site.up({
+      services: ["cinder-backup"],
+      volumeBackups: { ceph: { pool: "os.backups", user: "os-saver" } },
+    }),
+    0,
+  );
+  const { api, guests } = await tenant(t, site);
+  const server = await bootIn(api, guests, "office", "cmp1");
+  const volume = await guests.volume("saved");
+  await guests.ssh(server.floating, writeNote(await guests.attach(server, volume)));
+  await guests.detach(server, volume);
+  const { id } = await api.post<Thing>("volumev3", "/backups", "backup", {
+    backup: { volume_id: volume },
+  });
+  await eventually(
+    "the backup",
+    300,
+    async () =>
+      (await api.get<Json>("volumev3", `/backups/${id}`, "backup")).status === "available" ||
+      undefined,
+  );
+  t.regex(await ceph("rbd ls os.backups"), new RegExp(volume));
+  const copy = await guests.volume("restored");
+  await api.ask("POST", "volumev3", `/backups/${id}/restore`, { restore: { volume_id: copy } });
+  await guests.volumeIs(copy, "available");
+  t.is(await guests.ssh(server.floating, readNote(await guests.attach(server, copy))), "kept");
+  await api.remove("volumev3", `/backups/${id}`);
 });
 
 test.serial("nothing has drifted, and the preview refuses another pool", async (t) => {

@@ -313,12 +313,34 @@ cinder_ceph_backends:
   t.regex(site.marks, /^ceph: CHECK: the old cloud keeps its images elsewhere/m);
 });
 
+test.serial("backups of volumes stay where they are", async (t) => {
+  const backups = async (globals: string, more = {}): Promise<unknown> => {
+    const cloud = filledIn(
+      await converted(t, `${WITH_CEPH}enable_cinder: yes\n${globals}`, CEPH),
+      more,
+    );
+    return cloud.services.includes("cinder-backup") && cloud.volumeBackups;
+  };
+  t.deepEqual(await backups("ceph_cinder_backup_pool_name: safe"), {
+    ceph: { pool: "safe", user: "cinder-backup" },
+  });
+  t.deepEqual(await backups("cinder_backup_driver: nfs\ncinder_backup_share: nas:/backups"), {
+    nfs: { share: "nas:/backups" },
+  });
+  t.deepEqual(
+    await backups("cinder_backup_driver: s3\ns3_url: https://s3.example.org\ns3_bucket: safe", {
+      "volumeBackups.s3.accessKey": "KEY",
+    }),
+    { s3: { url: "https://s3.example.org", bucket: "safe", accessKey: "KEY" } },
+  );
+  t.false(await backups("enable_cinder_backup: no"));
+});
+
 test.serial("layouts that the cloud lacks are marked", async (t) => {
   const { marks } = await converted(t, WITH_CEPH + LVM, {
     multinode: `${MULTINODE}[storage:children]\ncompute`,
   });
   t.regex(marks, /LVM on cmp1, cmp2/);
-  t.regex(marks, /backs up volumes to ceph/);
 });
 
 test.serial("--inventory names several, and a link to an inventory is no second one", async (t) => {

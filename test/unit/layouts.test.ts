@@ -19,6 +19,7 @@ import {
   set,
 } from "../fixtures/config/fixtures";
 import { mayLogIn } from "../../components/hosts/firewall";
+import { givenSecrets } from "../../components/config/given-secrets";
 
 // The layouts of examples/: what their hosts get, their rules, and what a running cloud can't follow.
 
@@ -107,6 +108,8 @@ for (const [what, changes, has] of ON_REAL_SERVERS) {
 }
 
 const SUBNET = "providerNetworks[0].subnets[0]";
+const BACKUPS = { services: ["cinder-backup"] };
+const S3 = { url: "https://s3.example.org", bucket: "safe", accessKey: "KEY" };
 // prettier-ignore
 const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["three-servers", { "providerNetworks[0].physicalNetwork": "trnuk" }, "there is no physical network trnuk"],
@@ -140,6 +143,11 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["two-servers", { "volumeBackends[0].options.a": "b\n[c]" }, "one line for values"],
   ["two-servers", { "vips.public": "10.20.0.10" }, "is not a host address of the api network"],
   ["existing-ceph", { "ceph.external.users.nova": "cinder" }, "Cinder has the same user"],
+  ["two-servers", BACKUPS, "no Ceph for its backups of volumes"],
+  ["provider-vlans", BACKUPS, "has no volumes to back up"],
+  ["two-servers", { ...BACKUPS, volumeBackups: { s3: S3, nfs: { share: "nas:/a" } } }, "expected one place, got nfs and s3"],
+  ["three-servers", { ...BACKUPS, volumeBackups: { ceph: { pool: "safe" } } }, "has its own pool and user"],
+  ["existing-ceph", { ...BACKUPS, "volumeBackups.ceph.user": "glance" }, "Glance has the same user"],
   ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
 ];
 
@@ -259,6 +267,28 @@ test("Nova's own user in an existing Ceph has the servers' disks, and Cinder's t
   t.regex(text, /"ceph-nova vms vms"/);
   t.notRegex(text, /"ceph-cinder cinder vms"/);
 });
+
+// prettier-ignore
+const BACKUP_PLACES: [example: string, place: Options | undefined, has: RegExp, secrets: string[]][] = [
+  ["existing-ceph", undefined, /backup_ceph_conf = \/etc\/ceph\/openstack-ha\/ceph.conf\nbackup_ceph_pool = backups\nbackup_ceph_user = cinder-backup/, ["ceph-cinder-backup"]],
+  ["existing-ceph", { ceph: { pool: "safe", user: "saver" } }, /\[client.saver\]\nkey = \$\{secret:ceph-cinder-backup\}[^]*backup_ceph_pool = safe/, ["ceph-cinder-backup"]],
+  ["existing-ceph", { ceph: { user: "cinder" } }, /backup_ceph_user = cinder\n/, []],
+  ["two-servers", { nfs: { share: "nas:/backups", options: "vers=4.1" } }, /"nfs-common"[^]*backup_mount_options = vers=4.1\nbackup_share = nas:\/backups/, []],
+  ["two-servers", { s3: S3 }, /backup_s3_store_secret_key = \$\{secret:cinder-backup-bucket\}/, ["cinder-backup-bucket"]],
+];
+
+for (const [example, volumeBackups, has, secrets] of BACKUP_PLACES) {
+  test(`backups of volumes: ${example}, ${JSON.stringify(volumeBackups)}`, (t) => {
+    const cloud = cloudOf(example, { ...BACKUPS, volumeBackups });
+    const text = textOn(cloud, cloud.hosts[0]!.name);
+    t.regex(text, has);
+    t.deepEqual(
+      givenSecrets(cloud).filter((name) => name.includes("cinder-backup")),
+      secrets,
+    );
+    t.deepEqual(text.match(/(?<=secret:)[\w-]*cinder-backup[\w-]*/g) ?? [], secrets);
+  });
+}
 
 test("ranges of both IP versions", (t) => {
   t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));

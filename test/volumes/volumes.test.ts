@@ -31,6 +31,8 @@ const optionsWith = (...more: Options[]): Options => ({
   release: "2026.1",
   timeFactor: 10,
   volumeBackends: [LVM, NFS, ...more],
+  services: ["cinder-backup"],
+  volumeBackups: { nfs: { share: "10.20.2.50:/volumes" } },
 });
 
 type Steps = ReturnType<typeof documentsOn>;
@@ -61,7 +63,7 @@ test.before(async () => {
   const { packages } = stepOf(withArray, "cinder-backends.install").params!;
   installWithKernel(image, ["auditd", "nfs-kernel-server", ...(packages as string[])]);
   image.must(RUNNER, JSON.stringify(stepOf(examples, "release.configure")));
-  for (const service of ["base", "cinder", "nova-compute"])
+  for (const service of ["base", "cinder", "cinder-backup", "nova-compute"])
     image.must(RUNNER, filesOf(examples, service));
   image.must("cat >/etc/cinder/test.conf", WITHOUT_CLUSTER);
   image.must(
@@ -121,6 +123,15 @@ test.serial(
     t.is(await read("nfs", "/volumes", "cinder"), BLOCK);
   },
 );
+
+test.serial("a backup goes to NFS, and comes back", async (t) => {
+  const restored = await run(
+    `cd /; runuser -u cinder -- ${program("python3")} -`,
+    fs.readFileSync(path.join(__dirname, "support/in_backup.py"), "utf8"),
+  );
+  t.regex(restored, /^restored: kept$/m);
+  t.regex(await run("find /volumes -name '*_metadata'"), /^\/volumes\//);
+});
 
 test.serial("Cinder can take the lock that Nova has created", async (t) => {
   t.regex(

@@ -1,14 +1,17 @@
 import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
-import { dropInPath } from "../../util/render";
+import { dropInPath, type IniSections, secret } from "../../util/render";
 import type { Service } from "../../core/service";
 import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
 import { daemonCommand, dropIn, PERSISTENT } from "../oslo";
+import { BACKUPS_IN_CEPH } from "../../config/primitives";
+import { backupsInCeph, hasBackupUser } from "../../config/volume-backups";
+import { EXTERNAL_CONF } from "../../shared/ceph-client/cluster";
 
 const NAME = "cinder-backup";
-const POOL = "backups";
+const POOL = BACKUPS_IN_CEPH.pool;
 const CINDER_CONF = "/etc/cinder/cinder.conf";
 /** A change of cinder.conf would restart Cinder's other daemons. */
 const CONF = "/etc/cinder/backup.conf";
@@ -28,13 +31,17 @@ export const cinderBackup: Service = {
   rare: true,
   mode: "active/active",
   manager: "systemd",
-  why: "backups are in Ceph, so each controller can restore all of them",
+  why: "backups are in Ceph, NFS or S3, so each controller can restore all of them",
   whenItDies:
     "the other controllers take over. A backup or restore that it was working on fails when it returns",
   health: "it has reported lately",
   memoryMiB: 150,
   upgrade: {},
   packages: [NAME],
+  extraPackages: ({ cloud }) => [
+    ...(cloud?.volumeBackups?.nfs ? ["nfs-common"] : []),
+    ...(cloud?.volumeBackups?.s3 ? ["python3-boto3"] : []),
+  ],
   units: [`${NAME}.service`],
   ports: [],
   dashboard: ['OPENSTACK_CINDER_FEATURES = {"enable_backup": True}'],
@@ -65,15 +72,9 @@ export const cinderBackup: Service = {
       content: ({ cloud }) => ({
         directories: configFolder("cinder"),
         files: {
-          ...keyOf(NAME, "cinder"),
+          ...(hasBackupUser(cloud) && keyOf(backupsInCeph(cloud)!.user, "cinder", NAME)),
           [CONF]: {
-            content: {
-              DEFAULT: {
-                backup_ceph_pool: POOL,
-                backup_ceph_user: NAME,
-                backup_driver: "cinder.backup.drivers.ceph.CephBackupDriver",
-              },
-            },
+            content: { DEFAULT: driverOptions(cloud) },
             mode: "0640",
             group: "cinder",
             options: { namespaces: ["cinder"] },
@@ -93,3 +94,30 @@ export const cinderBackup: Service = {
     },
   },
 };
+
+function driverOptions(cloud: Cloud): IniSections[string] {
+  const { nfs, s3 } = cloud.volumeBackups ?? {};
+  if (nfs)
+    return {
+      backup_driver: "cinder.backup.drivers.nfs.NFSBackupDriver",
+      ...(nfs.options && { backup_mount_options: nfs.options }),
+      backup_share: nfs.share,
+    };
+  if (s3)
+    return {
+      backup_driver: "cinder.backup.drivers.s3.S3BackupDriver",
+      // Otherwise boto takes REQUESTS_CA_BUNDLE for a file, and here it is a folder.
+      backup_s3_ca_cert_file: "/etc/ssl/certs/ca-certificates.crt",
+      backup_s3_endpoint_url: s3.url,
+      backup_s3_store_access_key: s3.accessKey,
+      backup_s3_store_bucket: s3.bucket,
+      backup_s3_store_secret_key: secret(`${NAME}-bucket`),
+    };
+  const { pool, user } = backupsInCeph(cloud)!;
+  return {
+    ...(cloud.ceph.external && { backup_ceph_conf: EXTERNAL_CONF }),
+    backup_ceph_pool: pool,
+    backup_ceph_user: user,
+    backup_driver: "cinder.backup.drivers.ceph.CephBackupDriver",
+  };
+}

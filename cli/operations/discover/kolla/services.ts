@@ -4,7 +4,7 @@ import { BUILT_IN } from "../../../../components/services";
 import type { Draft } from "../draft";
 import { type Site, withRole } from "./site";
 import { textOf } from "./template";
-import { backupStore } from "./volumes";
+import { describeBackups } from "./backups";
 
 /** The optional services, and the settings of services that have an option here. */
 
@@ -28,6 +28,7 @@ export function describeServices(draft: Draft, site: Site): void {
     (name) => !BUILT_IN.options[name]!.needsOwnCeph && settings.isOn(`enable_${name}`),
   );
   draft.set("services", services);
+  if (describeBackups(draft, site)) draft.set(`services.${services.length}`, "cinder-backup");
   if (
     services.includes("octavia") &&
     (settings.text("octavia_provider_drivers") ?? "amphora").includes("amphora")
@@ -37,12 +38,6 @@ export function describeServices(draft: Draft, site: Site): void {
       "Octavia's amphorae become OVN's load balancers, which have TCP and UDP, but no HTTP rules and no TLS (docs/services.md)",
     );
   if (services.includes("designate")) describeDesignate(draft, site);
-  const store = backupStore(site);
-  if (store)
-    draft.doubt(
-      "services",
-      `the old cloud backs up volumes to ${store}. Here cinder-backup needs the cloud's own Ceph`,
-    );
 
   if (settings.text("nova_compute_virt_type", withRole(site, "compute")) === "qemu")
     draft.set("nova.virtType", "qemu");

@@ -141,13 +141,3 @@ function describeOwnSections(draft: Draft, site: Site, add: Add): void {
     );
   }
 }
-
-/** Cinder's driver for backups, if the site has any. */
-export function backupStore(site: Site): string | undefined {
-  const { settings } = site;
-  if (!settings.isOn("enable_cinder") || !settings.isOn("enable_cinder_backup")) return undefined;
-  const driver = settings.text("cinder_backup_driver");
-  // The service and this driver are kolla-ansible's defaults, also for a site without Ceph.
-  const hasCeph = settings.isOn("cinder_backend_ceph", withRole(site, "controller"));
-  return driver === "ceph" && !hasCeph ? undefined : driver;
-}
