@@ -36,3 +36,8 @@ export function shortName(name: string): string {
 export function cephDevices({ disks, osds = [] }: Pick<HostConfig, "disks" | "osds">): string[] {
   return [...disks, ...osds.flatMap(({ database }) => database ?? [])];
 }
+
+/** Those by which compute hosts reach each other: a resize uses the first, and a live migration the last. */
+export function computeAddresses({ addresses }: Pick<HostConfig, "addresses">): string[] {
+  return [...new Set([addresses.management, addresses.migration])];
+}

@@ -23,6 +23,7 @@ export function layoutOf(networks: Settings["networks"], publicVip = ""): Layout
     external,
     api: serving("api") ?? ofVip ?? external,
     replication: serving("replication") ?? storage,
+    migration: serving("migration") ?? "management",
   };
 }
 
@@ -98,7 +99,7 @@ export function createdPort(shape: Pick<Shape, "physicalNetworks">, name: string
 
 const PURPOSES: Readonly<Record<Role, readonly NetworkName[]>> = {
   controller: ["management", "storage", "api"],
-  compute: ["management", "tunnel", "storage"],
+  compute: ["management", "tunnel", "storage", "migration"],
   network: ["management", "tunnel"],
   storage: ["management", "storage", "replication"],
 };

@@ -48,6 +48,7 @@ export const networkNames = [
   "external",
   "api",
   "replication",
+  "migration",
 ] as const;
 
 /** Options that are encrypted in the stack's file. */
@@ -616,6 +617,9 @@ const schemaOf = (catalogue: Catalogue) =>
           .optional(),
         api: network.describe("For the public VIP, if it is on no other network.").optional(),
         replication: network.describe("Traffic between Ceph's OSDs. Default: storage.").optional(),
+        migration: network
+          .describe("Live migration between compute hosts. Default: management.")
+          .optional(),
       })
       .meta({
         description:

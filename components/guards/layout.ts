@@ -36,6 +36,7 @@ function withOnlyLayout(cloud: Cloud): Cloud {
       external: "external",
       api: "external",
       replication: "storage",
+      migration: "management",
     },
     physicalNetworks: [{ name: "external", mtu: cloud.networks.external.mtu, onCompute: false }],
     providerNetworks: [],
@@ -70,6 +71,7 @@ function ofNetworks(before: Cloud, now: Cloud): string[] {
       layout.external,
       layout.replication,
       layout.api === "api",
+      layout.migration === "migration",
       ...physicalNetworks.map(({ name }) => name),
     ].join();
   if (now.backend === "lab" && ports(before) !== ports(now))

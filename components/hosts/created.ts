@@ -17,6 +17,7 @@ export const NICS: Readonly<Record<NetworkName, string>> = {
   external: "ext0",
   api: "api0",
   replication: "rep0",
+  migration: "mig0",
 };
 
 export function createdNics({ layout }: Cloud): Host["nics"] {

@@ -50,7 +50,10 @@ export function firewallFiles(target: Target): ServiceFiles {
 /** The networks that only users are on. */
 function outsideNetworks({ cloud: { layout }, host }: Target): NetworkName[] {
   return (["external", "api"] as const).filter(
-    (name) => layout[name] === name && layout.replication !== name && host.nics[name] !== "",
+    (name) =>
+      layout[name] === name &&
+      ![layout.replication, layout.migration].includes(name) &&
+      host.nics[name] !== "",
   );
 }
 

@@ -43,7 +43,7 @@ function hostsOn(cloud: Cloud, purpose: NetworkName): string[] {
     .map(({ addresses }) => addresses[network]);
 }
 
-const INTERNAL = ["management", "storage", "replication"] as const;
+const INTERNAL = ["management", "storage", "replication", "migration"] as const;
 
 export const hostPeers = once((cloud: Cloud): readonly string[] => [
   ...new Set(INTERNAL.flatMap((purpose) => hostsOn(cloud, purpose))),

@@ -2,6 +2,7 @@ import type { Cloud } from "../config";
 import { once } from "../util/once";
 import { findSecret, OTHER, secretsOf } from "../config/secret-names";
 import { digest } from "../util/render";
+import { computeAddresses } from "../config/hosts";
 
 /** What decides a secret's value, besides the seed. Pure, and without a secret. */
 
@@ -44,10 +45,12 @@ export function claimsOf(
   if (secret === "tls-scraper") return { kind: "scraper", names: ["scraper"] };
   const [, kind, name] = /^tls-(controller|host)-(.*)/.exec(secret) ?? [];
   if (kind === undefined) return undefined;
-  const { addresses } = byName(hosts).get(name!)!;
+  const host = byName(hosts).get(name!)!;
+  const migrates = kind === "host" && host.roles.includes("compute");
+  const addresses = migrates ? computeAddresses(host) : [host.addresses.management];
   return {
     kind,
-    names: [name!, addresses.management, ...(kind === "controller" ? [vips.internal] : [])],
+    names: [name!, ...addresses, ...(kind === "controller" ? [vips.internal] : [])],
   };
 }
 

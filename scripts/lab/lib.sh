@@ -6,11 +6,11 @@
 DEFAULT_STATE=/var/lib/openstack-ha
 STATE=${OPENSTACK_HA_STATE:-$DEFAULT_STATE}
 CACHE=${OPENSTACK_HA_CACHE:-${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/openstack-ha}
-declare -A BRIDGE=([management]=br-mgmt [tunnel]=br-tun [storage]=br-sto [external]=br-ext [api]=br-api [replication]=br-rep)
+declare -A BRIDGE=([management]=br-mgmt [tunnel]=br-tun [storage]=br-sto [external]=br-ext [api]=br-api [replication]=br-rep [migration]=br-mig)
 # prv0 is a second port on the external network, without an address: Open vSwitch carries guests' packets through it.
-declare -A NIC=([management]=mgmt0 [tunnel]=tun0 [storage]=sto0 [external]=ext0 [api]=api0 [replication]=rep0 [provider]=prv0)
+declare -A NIC=([management]=mgmt0 [tunnel]=tun0 [storage]=sto0 [external]=ext0 [api]=api0 [replication]=rep0 [migration]=mig0 [provider]=prv0)
 # Short names of the networks, for interface names of at most 15 characters.
-declare -A SHORT=([management]=mgmt [tunnel]=tun [storage]=sto [external]=ext [api]=api [replication]=rep)
+declare -A SHORT=([management]=mgmt [tunnel]=tun [storage]=sto [external]=ext [api]=api [replication]=rep [migration]=mig)
 # Further physical networks: hosts have a port there, and no address.
 for wire in prv{1..9}; do BRIDGE[$wire]=br-$wire NIC[$wire]=$wire SHORT[$wire]=$wire; done
 

@@ -1,6 +1,6 @@
 import test from "ava";
 import type { Json } from "../../components/access/openstack";
-import { Site, tenant } from "./support/site";
+import { hostOf, liveMigrate, Site, tenant } from "./support/site";
 
 // One cloud with the layouts that sites bring along from kolla-ansible. The tests run in order.
 
@@ -9,7 +9,7 @@ const LAN = { cidr: "10.91.0.0/24", gateway: "10.91.0.1" };
 
 const site = new Site("movedtest", {
   highAvailability: false,
-  networks: { management: LAN, external: LAN },
+  networks: { management: LAN, external: LAN, migration: { cidr: "10.91.4.0/24" } },
   vips: { internal: VIP, public: VIP },
   hosts: [
     { name: "ctl", id: 11, roles: ["controller", "network"] },
@@ -49,6 +49,19 @@ test.serial("at the one VIP, a server reaches the public APIs and nothing else",
     guests.ssh(server.floating, `timeout 5 bash -c 'exec 3<>/dev/tcp/${VIP}/${port}'`);
   await t.notThrowsAsync(connect(5000));
   for (const port of [22, 3306, 25000, 28775]) await t.throwsAsync(connect(port));
+});
+
+test.serial("a server migrates over the network for that", async (t) => {
+  const { api, guests } = await tenant(t, site);
+  const server = await guests.boot("server", "cmp1");
+  await guests.reached(server);
+  const received = async (): Promise<number> =>
+    Number(await site.on("cmp2", "cat /sys/class/net/mig0/statistics/rx_bytes"));
+  const before = await received();
+  await liveMigrate(api, guests, server, "cmp2");
+  t.is(await hostOf(api, server), "cmp2");
+  // Its memory is more than that, and SSH alone far less.
+  t.true((await received()) - before > 10 * 2 ** 20);
 });
 
 test.serial("nothing has drifted", async (t) => {

@@ -49,6 +49,7 @@ test("the five-host cloud is understood", (t) => {
     external: "10.77.3.200",
     api: "10.77.3.200",
     replication: "10.77.2.31",
+    migration: "10.77.0.31",
   });
   t.deepEqual(cloud.hosts[0]!.bmc, {
     protocol: "ipmi",

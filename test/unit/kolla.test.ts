@@ -244,6 +244,19 @@ neutron_dns_domain: vm.example.org.`,
   );
 });
 
+test.serial("live migration keeps its network", async (t) => {
+  const site = await converted(t, "migration_interface: eno4", {
+    "host_vars/cmp1.yml": "migration_interface_address: 10.4.0.51",
+  });
+  t.regex(site.marks, /^hosts\[4\]\.addresses\.migration: FILL IN: the address of cmp2 on eno4/m);
+  const { hosts, networks } = filledIn(site, IMAGES);
+  t.is(networks.migration.cidr, "10.4.0.0/24");
+  t.like(hosts[3], {
+    addresses: { migration: "10.4.0.51" },
+    ports: { migration: { name: "eno4" } },
+  });
+});
+
 test.serial("a public VIP outside of all networks is marked", async (t) => {
   const { marks } = await converted(t, "", {
     "globals.d/vip.yml": "kolla_external_vip_address: 198.51.100.10",

@@ -20,6 +20,8 @@ import {
 } from "../fixtures/config/fixtures";
 import { mayLogIn } from "../../components/hosts/firewall";
 import { givenSecrets } from "../../components/config/given-secrets";
+import { claimsOf } from "../../components/secrets/versions";
+import { CLOUD, deployedCloud } from "../../components/core/state";
 
 // The layouts of examples/: what their hosts get, their rules, and what a running cloud can't follow.
 
@@ -148,6 +150,7 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["two-servers", { ...BACKUPS, volumeBackups: { s3: S3, nfs: { share: "nas:/a" } } }, "expected one place, got nfs and s3"],
   ["three-servers", { ...BACKUPS, volumeBackups: { ceph: { pool: "safe" } } }, "has its own pool and user"],
   ["existing-ceph", { ...BACKUPS, "volumeBackups.ceph.user": "glance" }, "Glance has the same user"],
+  ["two-servers", { "networks.migration": { cidr: "10.20.4.0/24" } }, "compute needs the migration network"],
   ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
 ];
 
@@ -289,6 +292,35 @@ for (const [example, volumeBackups, has, secrets] of BACKUP_PLACES) {
     t.deepEqual(text.match(/(?<=secret:)[\w-]*cinder-backup[\w-]*/g) ?? [], secrets);
   });
 }
+
+test("live migration has its network in Nova, QEMU, SSH, the firewall and the certificate", (t) => {
+  const cloud = cloudOf("three-servers", {
+    "networks.migration": { cidr: "10.20.4.0/24" },
+    "inventory.nics.migration": { name: "eno3" },
+    "security.tls": "required",
+  });
+  const text = textOn(cloud, "node1");
+  t.regex(text, /live_migration_inbound_addr = 10\.20\.4\.11\n/);
+  t.regex(text, /migration_address = "10\.20\.4\.11"/);
+  t.regex(text, /^10\.20\.0\.12,10\.20\.4\.12 ssh-ed25519 /m);
+  t.regex(text, /ip saddr \{[^}]* 10\.20\.4\.12[^}]*\} tcp dport \{ 49152-49215 \}/);
+  t.regex(text, /ip saddr \{[^}]* 10\.20\.4\.0\/24 \} tcp dport \{ 22,/);
+  t.deepEqual(claimsOf(cloud, "tls-host-node1")!.names, ["node1", "10.20.0.11", "10.20.4.11"]);
+});
+
+test("a state from before that network migrates over the management network", (t) => {
+  const { hosts, layout, networks } = cloudOf("three-servers");
+  const configuration: unknown = JSON.parse(
+    JSON.stringify({ hosts, layout, networks }, (key, value: unknown) =>
+      key === "migration" ? undefined : value,
+    ),
+  );
+  t.deepEqual(deployedCloud([{ urn: "", type: CLOUD, outputs: { configuration } }]), {
+    hosts,
+    layout,
+    networks,
+  });
+});
 
 test("ranges of both IP versions", (t) => {
   t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));

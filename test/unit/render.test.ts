@@ -54,7 +54,7 @@ for (const { name } of clouds) {
 
 /** One cloud can't have them all. examples/ has them, and layouts.test.ts checks their files. */
 const OF_LAYOUTS =
-  /^(?:networks\.(?:api|replication|\w+\.routes)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends|volumeBackups)/;
+  /^(?:networks\.(?:api|migration|replication|\w+\.routes)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends|volumeBackups)/;
 
 test("the cloud of five sets every option there is, and none to its default", (t) => {
   const same: string[] = [];

@@ -52,6 +52,7 @@ export function purposes(machines: readonly Machine[], hints: Hints): Map<Networ
     ["tunnel", /tun|overlay|vxlan/],
     ["storage", /sto|ceph/],
     ["external", /ext|pub/],
+    ["migration", /mig/],
   ] as const)
     take(purpose, ({ name }) => (hints[purpose] ? name === hints[purpose] : pattern.test(name)));
   take("external", (_, cidr) => contains(cidr, first.gateway ?? ""));

@@ -31,6 +31,7 @@ import { awaitEvacuation } from "../instance-ha/instance-ha";
 import { isLeaving } from "../../config/storage";
 import { clusterOf, ownerOfDisks } from "../../shared/ceph-client/cluster";
 import { cipherFile, migrationTls, QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls";
+import { computeAddresses } from "../../config/hosts";
 
 const CONF = "/etc/nova/nova.conf";
 const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
@@ -374,7 +375,7 @@ const knownHosts = once((cloud: Cloud) =>
   lines(
     ...hostsWith(cloud, "compute").map(
       (peer) =>
-        `${peer.addresses.management} ${peer.ssh.hostKey ?? secret(`ssh-known-${peer.name}`)}`,
+        `${computeAddresses(peer).join()} ${peer.ssh.hostKey ?? secret(`ssh-known-${peer.name}`)}`,
     ),
   ),
 );
@@ -411,7 +412,7 @@ function novaComputeConf(target: Target): IniSections {
       disk_cachemodes: "network=writeback",
       ...diskOptions(cloud, host),
       hw_disk_discard: "unmap",
-      live_migration_inbound_addr: management,
+      live_migration_inbound_addr: host.addresses.migration,
       // Slows down a server that changes its memory faster than the network copies it.
       live_migration_permit_auto_converge: true,
       ...migrationTls(cloud),

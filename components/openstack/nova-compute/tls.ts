@@ -27,7 +27,7 @@ export function qemuTlsFiles({ cloud, host }: Target): ServiceFiles {
 export function qemuTls({ cloud, host }: Target): string[] {
   return [
     ...(offersTls(cloud)
-      ? ["default_tls_x509_verify = 1", `migration_address = "${host.addresses.management}"`]
+      ? ["default_tls_x509_verify = 1", `migration_address = "${host.addresses.migration}"`]
       : []),
     ...(usesTls(cloud) ? ["vnc_tls = 1", "vnc_tls_x509_verify = 1"] : []),
   ];

@@ -16,6 +16,7 @@ const NETWORKS = {
   tunnel: ["tunnel", ["compute", "network"]],
   storage: ["storage", ["controller", "compute", "storage"]],
   api: ["kolla_external_vip", ["controller"]],
+  migration: ["migration", ["compute"]],
 } as const satisfies Partial<Record<NetworkName, readonly [string, readonly Role[]]>>;
 
 type Purpose = keyof typeof NETWORKS;
@@ -39,6 +40,7 @@ export function hintsOf(site: Site): Hints {
     tunnel: of("tunnel"),
     storage: of("storage"),
     external: of("api"),
+    migration: of("migration"),
   };
 }
 
