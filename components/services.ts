@@ -15,6 +15,7 @@ import { options as barbicanOptions } from "./openstack/barbican/options";
 import { bind } from "./openstack/bind/bind";
 import { cinderBackends } from "./openstack/cinder-backends/cinder-backends";
 import { options as cinderBackendsOptions } from "./openstack/cinder-backends/options";
+import { cinderLvm } from "./openstack/cinder-lvm/cinder-lvm";
 import { cinderBackup } from "./openstack/cinder-backup/cinder-backup";
 import { options as cinderBackupOptions } from "./openstack/cinder-backup/options";
 import { cinder } from "./openstack/cinder/cinder";
@@ -111,6 +112,7 @@ const ALL = {
   neutron,
   cinder,
   "cinder-backends": cinderBackends,
+  "cinder-lvm": cinderLvm,
   barbican,
   heat,
   "cinder-backup": cinderBackup,

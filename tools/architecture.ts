@@ -1,6 +1,7 @@
 import type { Frontend, Service } from "../components/core/service";
 import { grouped } from "../components/util/text";
 import { proxyPort } from "../components/core/ports";
+import { roles } from "../components/config/schema";
 
 /**
  * The tables of docs/architecture.md, from the catalogue. Pure; test/unit/docs.test.ts puts
@@ -92,7 +93,7 @@ export function restartsTable(services: readonly Service[]): string {
 }
 
 function rolesOf(entry: Service): string {
-  return entry.roles.length === 4 ? "every host" : entry.roles.join(", ");
+  return entry.roles.length === roles.length ? "every host" : entry.roles.join(", ");
 }
 
 /** HAProxy's are the ports of what it stands before. */

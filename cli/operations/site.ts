@@ -62,7 +62,9 @@ function firstHostAlone(text: string): string {
   const first = hosts.items[0]!;
 
   hosts.items = [first];
-  first.set("roles", document.createNode(roles, { flow: true }));
+  // Its volumes are in Ceph.
+  const all = roles.filter((role) => role !== "volume");
+  first.set("roles", document.createNode(all, { flow: true }));
   first.delete("bmc");
 
   document.setIn(["config", `${NAMESPACE}:highAvailability`], false);

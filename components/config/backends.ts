@@ -1,5 +1,5 @@
 import { hasOneController } from "./availability";
-import type { Cloud } from "./cloud";
+import type { Cloud, Role } from "./cloud";
 import { hasCompute } from "./layout";
 import { formatAddress, parseCidr } from "./network";
 import { type Candidate, checkNames, type PlacedHost, type Report } from "./rules";
@@ -20,6 +20,23 @@ export const cephBackends = ({ ceph }: WithCeph): string[] =>
 /** Each has a backend of its name. The first is the default. Without any, the cloud has no Cinder. */
 export function volumeTypes(cloud: Pick<Cloud, "volumeBackends"> & WithCeph): string[] {
   return [...cephBackends(cloud), ...cloud.volumeBackends.map(({ name }) => name)];
+}
+
+type Backend = Cloud["volumeBackends"][number];
+interface WithBackends extends Pick<Cloud, "volumeBackends"> {
+  readonly hosts: readonly { readonly roles: readonly Role[] }[];
+}
+
+export const isLvm = ({ driver }: Backend): boolean => driver.includes(".lvm.");
+
+/** Those that each host with the role volume runs, for its own disks. */
+export function hostBackends({ hosts, volumeBackends }: WithBackends): Backend[] {
+  return hosts.some(({ roles }) => roles.includes("volume")) ? volumeBackends.filter(isLvm) : [];
+}
+
+/** Those that run on one controller at a time. */
+export function centralBackends(cloud: WithBackends): Backend[] {
+  return cloud.volumeBackends.filter((each) => !hostBackends(cloud).includes(each));
 }
 
 /** Sections of cinder.conf, and the volume types that the cloud creates anyway. */
@@ -52,20 +69,8 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
       )
         report(`${list}[${i}].name`, `Cinder already uses the name ${name}`, "choose another");
   }
+  checkLvm(candidate, volumeBackends, report, warn);
   for (const [i, { driver, options, secrets }] of volumeBackends.entries()) {
-    if (driver.includes(".lvm.") && candidate.allHosts && !hasOneController(candidate))
-      report(
-        `volumeBackends[${i}].driver`,
-        "LVM's volumes are on one controller, and Cinder moves between them",
-        "use it only with one controller",
-      );
-    const other = driver.includes(".lvm.") && hostAt(candidate, options.target_ip_address);
-    if (other && !other.roles.includes("controller"))
-      warn(
-        `volumeBackends[${i}].options.target_ip_address`,
-        `it is an address of ${other.name}, but LVM's volumes are on the controller, so no server could attach one`,
-        "set the controller's address, and create the volume group there",
-      );
     const unset = NFS_OPTIONS.filter((option) => !(option in options));
     if (driver.endsWith(".NfsDriver") && unset.length > 0)
       warn(
@@ -80,6 +85,43 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
         `volumeBackends[${i}].options.${option}`,
         "a secret would be in clear text here",
         "remove it, and list its name in secrets",
+      );
+  }
+}
+
+function checkLvm(
+  candidate: Candidate,
+  backends: readonly Backend[],
+  report: Report,
+  warn: Report,
+): void {
+  if (!candidate.allHosts) return;
+  const holder = candidate.hosts.find(({ roles }) => roles.includes("volume"));
+  if (holder && !backends.some(isLvm))
+    report(
+      `hosts[${holder.index}].roles`,
+      "the role volume is for LVM, and volumeBackends has no such backend",
+      'add one as in "LVM" of docs/storage-choices.md, or remove the role',
+      { unfinished: true },
+    );
+  for (const [i, { options }] of [...backends.entries()].filter(([, each]) => isLvm(each))) {
+    const target = `volumeBackends[${i}].options.target_ip_address`;
+    const other = hostAt(candidate, options.target_ip_address);
+    if (holder) {
+      if ("target_ip_address" in options)
+        report(target, "each host with the role volume uses its own storage address", "remove it");
+    } else if (!hasOneController(candidate))
+      report(
+        `volumeBackends[${i}].driver`,
+        "LVM's volumes are on one host, and Cinder moves between the controllers",
+        "give the role volume to the hosts that have the volume group",
+        { unfinished: true },
+      );
+    else if (other && !other.roles.includes("controller"))
+      warn(
+        target,
+        `it is an address of ${other.name}, but LVM's volumes are on the controller, so no server could attach one`,
+        `remove it, and give ${other.name} the role volume`,
       );
   }
 }

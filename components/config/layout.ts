@@ -102,6 +102,7 @@ const PURPOSES: Readonly<Record<Role, readonly NetworkName[]>> = {
   compute: ["management", "tunnel", "storage", "migration"],
   network: ["management", "tunnel"],
   storage: ["management", "storage", "replication"],
+  volume: ["management", "storage"],
 };
 
 /** Controllers alone are an identity service; with compute hosts it is a cloud. */

@@ -40,7 +40,7 @@ import { valueAt } from "./tree";
  * here, and editors show the descriptions.
  */
 
-export const roles = ["controller", "compute", "network", "storage"] as const;
+export const roles = ["controller", "compute", "network", "storage", "volume"] as const;
 export const networkNames = [
   "management",
   "tunnel",
@@ -448,6 +448,7 @@ const libvirt = z
         compute: size("compute", 4, 4096, 40),
         network: size("network", 2, 1024, 20),
         storage: size("storage", 2, 4096, 20),
+        volume: size("volume", 2, 2048, 20),
       })
       .describe(
         "A host with several roles gets the sum of their memoryMiB, and the largest vcpus and diskGiB.",

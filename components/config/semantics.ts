@@ -201,7 +201,9 @@ function checkRoles({ hosts, allHosts, settings }: Candidate, report: Report, wa
     return;
   }
   const count = (role: Role): number => hosts.filter(({ roles }) => roles.includes(role)).length;
-  const others = (["compute", "network", "storage"] as const).filter((role) => count(role) > 0);
+  const others = (["compute", "network", "storage", "volume"] as const).filter(
+    (role) => count(role) > 0,
+  );
   // Controllers alone are an identity service.
   if (others.length === 0) {
     return;

@@ -264,7 +264,7 @@ export interface Service {
   /** Why its account in Keystone has the role admin. Default: it has only the role service. */
   readonly needsAdmin?: string | undefined;
   /** Pacemaker runs the unit of its name on one controller. */
-  readonly single?: true;
+  readonly single?: true | ((cloud: Cloud) => boolean);
   /** Lines of Python for the dashboard's settings. */
   readonly dashboard?: readonly string[];
   /** Lines for the dashboard's Apache, outside of its virtual host. */

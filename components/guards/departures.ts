@@ -8,11 +8,12 @@ import { type Task, taskDocument } from "../core/jobs";
 import type { Service } from "../core/service";
 import { documentOf, type State } from "../core/state";
 import { cloudHealth, problems } from "./health";
-import { BY_MAJORITY, type Departure, nodeState } from "./host-life";
+import { askAny, BY_MAJORITY, type Departure, nodeState } from "./host-life";
 import type { Say } from "./nova-host";
+import { quoted, some } from "../util/text";
 
 /**
- * Takes the roles controller and network from hosts, before the steps. Afterwards would be too late: Corosync would lose a member that
+ * Takes the roles controller, network and volume from hosts, before the steps. Afterwards would be too late: Corosync would lose a member that
  * still runs, and Pacemaker would fence it (docs/decisions/0066).
  */
 
@@ -25,7 +26,8 @@ export async function departureObjections(
   departing: readonly Departure[],
 ): Promise<string[]> {
   const leaving = departing.filter(({ roles }) => roles.includes("controller"));
-  if (leaving.length === 0) return [];
+  const volumes = await volumesLeft(cloud, departing);
+  if (leaving.length === 0 || volumes.length > 0) return volumes;
   const health = await cloudHealth(cloud, ({ service }) => BY_MAJORITY.includes(service));
   const wrong = problems(health).map((each) => `${each}. Fix: repair that first`);
   for (const { name } of leaving
@@ -38,6 +40,26 @@ export async function departureObjections(
       );
   }
   return wrong;
+}
+
+async function volumesLeft(cloud: Cloud, departing: readonly Departure[]): Promise<string[]> {
+  const found = departing
+    .filter(({ roles }) => roles.includes("volume"))
+    .map(async ({ host: { name } }) => {
+      const query = `SELECT id FROM cinder.volumes WHERE deleted = 0 AND COALESCE(cluster_name, '') = '' AND host LIKE '${name}@%'`;
+      const ids = (
+        await askAny(
+          presentHosts(cloud.hosts),
+          "controller",
+          cloud.stack,
+          `mariadb -BNe ${quoted(query)}`,
+        )
+      ).match(/\S+/g);
+      return ids
+        ? `${name} has the volumes ${some(ids, 3)}. Fix: move them with \`openstack volume migrate\`, or delete them`
+        : [];
+    });
+  return (await Promise.all(found)).flat();
 }
 
 /** One host after the other. It can be run again. */

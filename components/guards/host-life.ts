@@ -187,7 +187,9 @@ export function hostLife(
     const moves = roles.map((role) =>
       role === "controller"
         ? `it leaves the clusters of ${others(host, role)}, and its copy of the databases is deleted`
-        : `its routers and floating IPs move to ${others(host, role) || "no host"}`,
+        : role === "volume"
+          ? "its volume service stops, and it must have no volumes left"
+          : `its routers and floating IPs move to ${others(host, role) || "no host"}`,
     );
     lines.push(`${host.name} gives up the role ${roles.join(", ")}: ${moves.join("; ")}`);
   }
@@ -213,6 +215,10 @@ export function hostLife(
         backend === "inventory" && host.disks.length === 0
           ? "data: its OSD is a file on that disk, and is lost too"
           : "data: it adopts the OSDs on its Ceph disks",
+      );
+    if (host.roles.includes("volume"))
+      parts.push(
+        "its volumes are down until it is back, and are lost if their group is on that disk",
       );
     if (host.roles.includes("network") && hosts.length > 1)
       parts.push(

@@ -1,5 +1,5 @@
 import type { Cloud, HostConfig } from "../config";
-import { volumeTypes } from "../config/backends";
+import { centralBackends, hostBackends, volumeTypes } from "../config/backends";
 import { hasCompute, hasExternal, hasOneVip } from "../config/layout";
 import { deployedCloud, nameOf, type State } from "../core/state";
 import { plannedDisks } from "../openstack/nova-compute/disks";
@@ -154,6 +154,12 @@ function ofStorage(before: Cloud, now: Cloud): string[] {
       .map(
         ([option, value]) =>
           `${option}: the cloud's records of images and volumes name ${value}. Fix: undo the change`,
+      ),
+    ...centralBackends(before)
+      .filter(({ name }) => hostBackends(now).some((each) => each.name === name))
+      .map(
+        ({ name }) =>
+          `volumeBackends: the volumes of ${name} belong to the controller, and not to hosts with the role volume. Fix: delete or retype them, then give the backend another name`,
       ),
     ...(volumeTypes(before).length > 0 && volumeTypes(now).length === 0
       ? ["volumeBackends: a cloud can't lose Cinder. Fix: keep one backend"]

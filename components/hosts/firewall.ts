@@ -7,7 +7,7 @@ import {
   type Target,
   tcp,
 } from "../core/service";
-import type { Cloud, NetworkName } from "../config";
+import { type Cloud, hostsWith, type NetworkName } from "../config";
 import { tenantRanges } from "../config/providers";
 import { contains, isVersion6 } from "../config/spans";
 import { runsOn } from "../core/runs-on";
@@ -186,7 +186,11 @@ function movedPorts(cloud: Cloud, services: Target["services"]): Port[] {
 
 /** Hosts reach the ports that their roles need. Other machines on their networks reach only those that are for all. */
 function byRole(cloud: Cloud, ports: readonly Port[]): string[] {
-  const rolesOf = ({ from = ["controller"] }: Port): NonNullable<Port["from"]> => from;
+  const rolesOf = ({ from = ["controller"] }: Port): NonNullable<Port["from"]> =>
+    // Few clouds have that role, and the others need no separate rules for it.
+    from === "all" || hostsWith(cloud, "volume").length > 0
+      ? from
+      : from.filter((role) => role !== "volume");
   const numbers = ports
     .filter(({ protocol }) => protocol === "tcp")
     .map(({ last, port }) => (last ? `${port}-${last}` : port));

@@ -349,11 +349,17 @@ test.serial("backups of volumes stay where they are", async (t) => {
   t.false(await backups("enable_cinder_backup: no"));
 });
 
-test.serial("layouts that the cloud lacks are marked", async (t) => {
-  const { marks } = await converted(t, WITH_CEPH + LVM, {
-    multinode: `${MULTINODE}[storage:children]\ncompute`,
+test.serial("the hosts with LVM get the role volume, also one that has no other", async (t) => {
+  const site = await converted(t, LVM, {
+    multinode: `${MULTINODE}[storage]\ncmp2\nsto1 ansible_host=192.0.2.31`,
   });
-  t.regex(marks, /LVM on cmp1, cmp2/);
+  const { hosts, volumeBackends } = filledIn(site, IMAGES);
+  t.like(hosts.slice(3), [
+    { roles: ["compute"] },
+    { roles: ["compute", "volume"] },
+    { name: "sto1", roles: ["volume"] },
+  ]);
+  t.like(volumeBackends, [{ name: "lvm", options: { volume_group: "vg0" } }]);
 });
 
 test.serial("--inventory names several, and a link to an inventory is no second one", async (t) => {

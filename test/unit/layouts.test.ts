@@ -22,6 +22,8 @@ import { mayLogIn } from "../../components/hosts/firewall";
 import { givenSecrets } from "../../components/config/given-secrets";
 import { claimsOf } from "../../components/secrets/versions";
 import { CLOUD, deployedCloud } from "../../components/core/state";
+import { planOf } from "./support/plan";
+import { documentsOn } from "./support/rendered";
 
 // The layouts of examples/: what their hosts get, their rules, and what a running cloud can't follow.
 
@@ -130,7 +132,7 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["three-servers", { "vips.public": "203.0.113.10" }, "is not a host address of the management network"],
   ["three-servers", { "ceph.tiers": [{ name: "hdd" }] }, "would fill the disks of the tiers"],
   ["three-servers", { "ceph.deviceClass": "nvme" }, "OSD of the class nvme, got 0"],
-  ["three-servers", { volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }] }, "only with one controller"],
+  ["three-servers", { volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }] }, "give the role volume to the hosts"],
   ["three-servers", { "physicalNetworks[0].interface": "lo" }, "has the loopback device lo as its port"],
   ["three-bonds", { "physicalNetworks[1].interface": "bond0" }, "both have the interface bond0"],
   ["one-address", { "providerNetworks[0].shared": true }, "compute hosts lack outside"],
@@ -151,6 +153,8 @@ const MISTAKES: [example: string, changes: Options, message: string][] = [
   ["three-servers", { ...BACKUPS, volumeBackups: { ceph: { pool: "safe" } } }, "has its own pool and user"],
   ["existing-ceph", { ...BACKUPS, "volumeBackups.ceph.user": "glance" }, "Glance has the same user"],
   ["two-servers", { "networks.migration": { cidr: "10.20.4.0/24" } }, "compute needs the migration network"],
+  ["three-servers", { "hosts[0].roles[4]": "volume" }, "volumeBackends has no such backend"],
+  ["two-servers", { "hosts[1].roles[1]": "volume" }, "uses its own storage address"],
   ["two-ports", { "ldap.users": "${secret:keystone-admin}" }, "the name of a secret"],
 ];
 
@@ -322,6 +326,55 @@ test("a state from before that network migrates over the management network", (t
   });
 });
 
+const ON_CMP1 = {
+  "hosts[1].roles[1]": "volume",
+  "volumeBackends[0].options.target_ip_address": undefined,
+};
+
+test("a host with the role volume runs LVM itself, and reaches the database", (t) => {
+  const cloud = cloudOf("two-servers", { ...ON_CMP1, "security.tls": "required" });
+  const [controller, host] = [textOn(cloud, "ctl1"), textOn(cloud, "cmp1")];
+  t.regex(host, /\[lvm\]\nbackend_host = cmp1\n[^[]*target_ip_address = "?10\.20\.2\.21\b/);
+  t.regex(host, /"backends":\["cmp1@lvm"\]/);
+  t.regex(host, /u:cinder:rwx,u:nova:rwx/);
+  t.notRegex(host, /\$\{secret:nova\}/);
+  t.regex(controller, /ip saddr \{[^}]* 10\.20\.0\.21[^}]*\} tcp dport \{ 3306 \}/);
+  t.notRegex(controller, /enabled_backends = lvm|rsc=\\"cinder-backends/);
+});
+
+test("beside LVM on hosts, Pacemaker still runs the other backends", (t) => {
+  const text = textOn(cloudOf("two-servers", { ...ON_CMP1, "volumeBackends[1]": ARRAY }), "ctl1");
+  t.regex(text, /enabled_backends = array\n/);
+  t.regex(text, /rsc=\\"cinder-backends/);
+});
+
+test.serial(
+  "a host with only that role has a plan, which starts LVM's helpers first (slow)",
+  async (t) => {
+    const plan = await planOf({
+      ...readStackFile("Pulumi.laptop.yaml"),
+      release: "2026.1",
+      security: { tls: "required" },
+      hosts: [
+        { name: "one", id: 11, roles: ["controller", "compute", "network", "storage", "volume"] },
+        { name: "two", id: 12, roles: ["volume"] },
+        { name: "three", id: 13, roles: ["compute", "volume"] },
+      ],
+      volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }],
+    });
+    for (const host of ["one", "two", "three"]) {
+      const steps = documentsOn(plan, host).map(({ step }) => `${step.service}.${step.stage}`);
+      const wanted = ["release.configure", "cinder-backends.start", "cinder-lvm.start"];
+      t.deepEqual(
+        wanted.filter((each) => steps.includes(each)),
+        wanted,
+        host,
+      );
+      t.true(steps.indexOf("cinder-backends.start") < steps.indexOf("cinder-lvm.start"), host);
+    }
+  },
+);
+
 test("ranges of both IP versions", (t) => {
   t.true(contains("2001:db8::/32", "2001:db8:1::5-2001:db8:ffff::"));
   t.false(contains("2001:db8::/32", "2001:db9::"));
@@ -343,6 +396,7 @@ const CHANGES: [example: string, changes: Options, refusal: RegExp][] = [
   ["existing-ceph", { "openid.name": "other" }, /lose their roles/],
   ["three-servers", ONE_VIP, /has two VIPs, and its internal APIs can't move/],
   ["existing-ceph", { "ceph.external.users.nova": "nova" }, /users.nova: .* Cinder's user/],
+  ["two-servers", ON_CMP1, /the volumes of lvm belong to the controller/],
   ["one-address", { "hosts[5].osds[0].database": undefined }, /keeps its database/],
   ["three-servers", { "physicalNetworks[1]": { name: "more", interface: "eno3" }, ceph: { deviceClass: "ssd", tiers: [{ name: "hdd" }] } }, /^$/],
 ];

@@ -433,7 +433,12 @@ test.serial(
       }),
       await planOf({
         ...readStackFile("Pulumi.laptop.yaml"),
-        hosts: [{ name: "one", id: 11, roles: ["controller", "compute", "network"] }],
+        hosts: [
+          { name: "one", id: 11, roles: ["controller", "compute", "network"] },
+          { name: "two", id: 12, roles: ["volume"] },
+        ],
+        security: five.options.security,
+        volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }],
         ceph: {
           external: {
             fsid: "0b6e7a52-3c1d-4f0e-9a57-2d8c4e6f1a30",

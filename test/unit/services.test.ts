@@ -20,6 +20,16 @@ const parsed: readonly Cloud[] = [
   ),
   parsedCloud(
     {
+      ...readStackFile("Pulumi.laptop.yaml"),
+      hosts: [
+        { name: "one", id: 11, roles: ["controller", "compute", "network", "storage", "volume"] },
+      ],
+      volumeBackends: [{ name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" }],
+    },
+    "lvm",
+  ),
+  parsedCloud(
+    {
       ...readStackFile("Pulumi.controllers.yaml"),
       hosts: [11, 12, 13].map((id) => ({
         name: `ctl${id}`,

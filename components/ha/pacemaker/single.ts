@@ -5,8 +5,8 @@ import { primitive } from "./xml";
 
 type Planned = Pick<Target, "cloud" | "services">;
 
-const singles = ({ services }: Planned): string[] =>
-  services.filter(({ single }) => single).map(({ name }) => name);
+const singles = ({ cloud, services }: Planned): string[] =>
+  services.filter(({ single }) => single === true || single?.(cloud)).map(({ name }) => name);
 
 export function singleResources(target: Planned): string[] {
   // Longer than systemd waits before it kills the daemon.

@@ -16,7 +16,8 @@ export function usesMultipath({ volumeBackends }: Cloud): boolean {
 
 function runsBoth({ hosts, volumeBackends }: Cloud, { name }: Named): boolean {
   const { roles } = hosts.find((host) => host.name === name)!;
-  return volumeBackends.length > 0 && roles.includes("controller") && roles.includes("compute");
+  const runsCinder = roles.includes("controller") || roles.includes("volume");
+  return volumeBackends.length > 0 && runsCinder && roles.includes("compute");
 }
 
 /** With separate locks, Cinder could log out of an iSCSI target while Nova attaches a volume of it. */

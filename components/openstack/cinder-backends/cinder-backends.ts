@@ -8,6 +8,7 @@ import { boundedFolder, trusting } from "../../security/sandbox";
 import { CONVERSION } from "../cinder/cinder";
 import { daemonUnit } from "../oslo";
 import { attachingFiles, LOCKS_FILE, MULTIPATH_FILE, usesMultipath } from "./attaching";
+import { centralBackends } from "../../config/backends";
 
 const UNIT = "cinder-backends";
 
@@ -33,7 +34,7 @@ const packagesOf = (cloud: Cloud): string[] => [
 const check: Check = (cloud, { roles }) => ({
   params: {
     backends: roles.includes("controller")
-      ? cloud.volumeBackends.map(({ name }) => `${HOST}@${name}`)
+      ? centralBackends(cloud).map(({ name }) => `${HOST}@${name}`)
       : [],
     helpers: helpers(cloud),
     unit: `${UNIT}.service`,
@@ -45,11 +46,11 @@ const check: Check = (cloud, { roles }) => ({
 export const cinderBackends: Service = {
   name: "cinder-backends",
   layer: "openstack",
-  roles: ["controller", "compute"],
+  roles: ["controller", "compute", "volume"],
   needsCompute: true,
   rare: true,
   when: ({ volumeBackends }) => volumeBackends.length > 0,
-  single: true,
+  single: (cloud) => centralBackends(cloud).length > 0,
   mode: "active/passive",
   manager: "Pacemaker",
   why: "most drivers of `volumeBackends` must not run twice",
@@ -67,7 +68,7 @@ export const cinderBackends: Service = {
         "iSCSI, with the driver for LVM",
         inClear("iSCSI has a password for each volume, and no TLS"),
       ),
-      from: ["controller", "compute"],
+      from: ["controller", "compute", "volume"],
     },
   ],
   impacts: [
@@ -85,7 +86,7 @@ export const cinderBackends: Service = {
   needs: ["cinder"],
   stages: {
     configure: {
-      after: ["cinder.configure", "nova-compute.install"],
+      after: ["cinder.configure", "cinder-lvm.install", "nova-compute.install"],
       content: (target) => ({
         files: { ...files(target), ...attachingFiles(target.cloud, target.host) },
         params: { locks: LOCKS_FILE, multipath: MULTIPATH_FILE },
@@ -116,15 +117,24 @@ function files({ cloud, host }: Target): ServiceFiles {
         "WantedBy=multi-user.target",
       ),
     },
-    ...(host.roles.includes("controller") && {
-      [CONF]: { content: conf(cloud), mode: "0640", group: "cinder" },
-      [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command, ...trusting(cloud)) },
-      ...(!cloud.ceph.enabled && boundedFolder(cloud, UNIT, CONVERSION, "cinder")),
-    }),
+    ...(host.roles.includes("controller") &&
+      centralBackends(cloud).length > 0 && {
+        [CONF]: {
+          content: backendSections(centralBackends(cloud), HOST),
+          mode: "0640",
+          group: "cinder",
+        },
+        [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command, ...trusting(cloud)) },
+        ...(!cloud.ceph.enabled && boundedFolder(cloud, UNIT, CONVERSION, "cinder")),
+      }),
   };
 }
 
-function conf({ volumeBackends }: Cloud): IniSections {
+/** @param host The name that their volumes belong to. */
+export function backendSections(
+  volumeBackends: Cloud["volumeBackends"],
+  host: string,
+): IniSections {
   return {
     DEFAULT: { cluster: "", enabled_backends: volumeBackends.map(({ name }) => name).join() },
     ...Object.fromEntries(
@@ -136,7 +146,7 @@ function conf({ volumeBackends }: Cloud): IniSections {
           ...Object.fromEntries(
             secrets.map((option) => [option, secret(backendSecret(name, option))]),
           ),
-          backend_host: HOST,
+          backend_host: host,
           volume_backend_name: name,
           volume_driver: driver,
         },

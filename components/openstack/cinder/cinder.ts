@@ -21,7 +21,7 @@ import {
 import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
-import type { Cloud } from "../../config";
+import type { Cloud, HostConfig } from "../../config";
 import { zonesOf } from "../../config/groups";
 import { unfinished } from "./unfinished";
 
@@ -42,6 +42,19 @@ const NOT_UPLOADED =
     /\s+/,
   );
 
+/** Debian's packages of Cinder bring them. Only `volumeBackends` needs any. */
+export const ISCSI_UNITS = ["iscsid.socket", "open-iscsi.service", "tgt.service"];
+
+export const LOCK_FOLDER = {
+  "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" },
+};
+
+export const CINDER_OPTIONS = {
+  namespaces: ["cinder"],
+  unlisted: ["nova", "service_user"],
+  named: cephBackends,
+};
+
 const api = apiService({
   name: "cinder",
   why: "volumes are in Ceph, so each controller can work on all of them. Locks in the database prevent conflicts",
@@ -54,7 +67,7 @@ const api = apiService({
   },
   tempest,
   packages: ["cinder-api", "cinder-scheduler", "cinder-volume", "python3-rbd"],
-  disabled: ["iscsid.socket", "open-iscsi.service", "tgt.service"],
+  disabled: ISCSI_UNITS,
   needs: ["ceph-client", "rabbitmq"],
   startsAfter: ["restore.start"],
   apis: [
@@ -94,7 +107,7 @@ const api = apiService({
     ...boundedPaths("cinder-volume"),
   ],
   idle: ({ ceph }) => (ceph.enabled ? [] : ["cinder-volume"]),
-  directories: { "/var/lib/cinder/tmp": { owner: "cinder", group: "cinder", mode: "0750" } },
+  directories: LOCK_FOLDER,
   check: (cloud) => ({ backends: cephBackends(cloud) }),
   upgrade: {
     migrate: ["cinder-manage db online_data_migrations"],
@@ -102,8 +115,29 @@ const api = apiService({
     obsoleteChecks: ["Service UUIDs"],
   },
   schema: ["cinder-manage db sync"],
-  options: { namespaces: ["cinder"], unlisted: ["nova", "service_user"], named: cephBackends },
-  conf: (cloud, host) => ({
+  options: CINDER_OPTIONS,
+  conf: cinderConf,
+});
+
+/**
+ * All volume services take their work from one queue. One that doesn't reach Ceph would keep its share, so the watchdog ends it, and it
+ * starts when Ceph answers.
+ */
+export const cinder: Service = {
+  ...api,
+  unfinished,
+  departure: { forget: "cinder/forget.sh" },
+  when: (cloud) => volumeTypes(cloud).length > 0,
+  watched: {
+    "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },
+  },
+};
+
+export function cinderConf(
+  cloud: Cloud,
+  host: Pick<HostConfig, "addresses" | "name">,
+): IniSections {
+  return {
     ...keyManagerSections(cloud),
     DEFAULT: {
       // Clients name a server's zone for its volume. All volumes are in the zone nova, and attach in any.
@@ -136,22 +170,8 @@ const api = apiService({
     oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
     service_user: serviceUserSection(cloud, "cinder"),
-  }),
-});
-
-/**
- * All volume services take their work from one queue. One that doesn't reach Ceph would keep its share, so the watchdog ends it, and it
- * starts when Ceph answers.
- */
-export const cinder: Service = {
-  ...api,
-  unfinished,
-  departure: { forget: "cinder/forget.sh" },
-  when: (cloud) => volumeTypes(cloud).length > 0,
-  watched: {
-    "cinder-volume.service": { seconds: 60, needs: (cloud) => listPool(cloud, "volumes") },
-  },
-};
+  };
+}
 
 function cephSections(cloud: Cloud): IniSections {
   const { conf, pools, tiers, users } = clusterOf(cloud);

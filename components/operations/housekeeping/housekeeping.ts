@@ -18,7 +18,7 @@ const check: Check = (_, host) => ({
 export const housekeeping: Service = {
   name: "housekeeping",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage"],
+  roles: ["controller", "compute", "network", "storage", "volume"],
   mode: "per host",
   manager: "systemd",
   why: "rotates logs, and notes how full things are. The controller with the internal VIP purges the databases",

@@ -20,7 +20,7 @@ export const metricsProxy: Service = {
       ),
   ),
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage"],
+  roles: ["controller", "compute", "network", "storage", "volume"],
   rare: true,
   when: (cloud) => offersTls(cloud) && cloud.monitoring.enabled,
   mode: "per host",

@@ -8,7 +8,7 @@ const check: Check = (cloud) => ({ params: { home: prefix(cloud) }, verify: "rel
 export const release: Service = {
   name: "release",
   layer: "operations",
-  roles: ["controller", "compute"],
+  roles: ["controller", "compute", "volume"],
   rare: true,
   when: hasEnvironment,
   mode: "per host",

@@ -59,7 +59,7 @@ export const mariadb: Service = {
   // second server on the same files.
   masked: ["mariadb.service"],
   ports: [
-    tcp(3306, "SQL", encrypted("TLS, a password")),
+    { ...tcp(3306, "SQL", encrypted("TLS, a password")), from: ["controller", "volume"] },
     tcp(4444, "state transfer (SST)", CONTROLLERS_ONLY),
     tcp(4567, "Galera", CONTROLLERS_ONLY),
     tcp(4568, "incremental state transfer", CONTROLLERS_ONLY),

@@ -65,7 +65,7 @@ export const rabbitmq: Service = {
     {
       ...tcp(AMQP.tls, "AMQP", encrypted("TLS, a password")),
       clearPort: AMQP.clear,
-      from: ["controller", "compute"],
+      from: ["controller", "compute", "volume"],
     },
     { ...tcp(6000, "copies of streams, up to 6500", CONTROLLERS_ONLY), last: 6500 },
     tcp(25672, "Erlang distribution", CONTROLLERS_ONLY),

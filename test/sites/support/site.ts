@@ -52,10 +52,14 @@ export class Site extends Scratch {
   }
 
   /** As soon as `up` has created the host, as if it was installed with that name. */
-  async rename(name: string): Promise<void> {
-    const login = ["-F", sshConfig(this.stack), shortName(name)];
-    await eventually(`${name} reached`, 1800, () =>
-      run("ssh", [...login, `echo ${name} >/etc/hostname && hostname ${name}`], 20),
+  rename(name: string): Promise<void> {
+    return this.asInstalled(shortName(name), `echo ${name} >/etc/hostname && hostname ${name}`);
+  }
+
+  /** Runs the command as soon as `up` has created the host. */
+  async asInstalled(host: string, command: string): Promise<void> {
+    await eventually(`${host} reached`, 1800, () =>
+      run("ssh", ["-F", sshConfig(this.stack), host, command], 20),
     );
   }
 

@@ -12,9 +12,9 @@ import { entryOf, type Site, withRole } from "./site";
 
 /** For each network, the NAME of kolla-ansible's NAME_interface, and who needs it. */
 const NETWORKS = {
-  management: ["api", ["controller", "compute", "network", "storage"]],
+  management: ["api", ["controller", "compute", "network", "storage", "volume"]],
   tunnel: ["tunnel", ["compute", "network"]],
-  storage: ["storage", ["controller", "compute", "storage"]],
+  storage: ["storage", ["controller", "compute", "storage", "volume"]],
   api: ["kolla_external_vip", ["controller"]],
   migration: ["migration", ["compute"]],
 } as const satisfies Partial<Record<NetworkName, readonly [string, readonly Role[]]>>;

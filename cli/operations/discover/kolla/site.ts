@@ -56,8 +56,25 @@ function membersByRole(reading: Reading, settings: Settings): [Role, string[]][]
     ["compute", membersOf(reading, "compute")],
     ["network", membersOf(reading, "network")],
     ["storage", hasOwnCeph ? membersOf(reading, "ceph-osd", "storage") : []],
+    ["volume", volumeHosts(reading)],
   ];
 }
+
+/** Those that run Cinder's driver for LVM. A single controller needs no role for that. */
+function volumeHosts(reading: Reading): string[] {
+  const hosts = membersOf(reading, "cinder-volume-lvm", "cinder-volume", "storage").filter(
+    (host) => {
+      const settings = new Settings(reading, [host]);
+      return !hasNoCinder(settings) && settings.isOn("enable_cinder_backend_lvm");
+    },
+  );
+  const controllers = membersOf(reading, "control");
+  return controllers.length === 1 && hosts.every((host) => host === controllers[0]) ? [] : hosts;
+}
+
+/** A site that only leaves the setting out, but has backends, has meant to have volumes. */
+export const hasNoCinder = (settings: Settings): boolean =>
+  settings.isSet("enable_cinder") && !settings.isOn("enable_cinder");
 
 /** Of the first of these groups that has any. */
 export function membersOf({ groups, hosts }: Reading, ...names: readonly string[]): string[] {

@@ -1,7 +1,6 @@
 import { hyphenated } from "../../../../components/config/primitives";
-import { some } from "../../../../components/util/text";
 import type { Draft } from "../draft";
-import { membersOf, type Site, withRole } from "./site";
+import { hasNoCinder, type Site, withRole } from "./site";
 import { isTrue } from "./template";
 
 /** Cinder's backends besides Ceph. */
@@ -23,7 +22,7 @@ type Add = (backend: object) => string;
 
 export function describeBackends(draft: Draft, site: Site): void {
   const { settings } = site;
-  if (settings.isSet("enable_cinder") && !settings.isOn("enable_cinder")) return;
+  if (hasNoCinder(settings)) return;
   let count = 0;
   const add: Add = (backend) => {
     draft.set(`volumeBackends.${count}`, backend);
@@ -74,19 +73,14 @@ function describeNfs(draft: Draft, { overrides, settings }: Site, add: Add): voi
 }
 
 function describeLvm(draft: Draft, site: Site, add: Add): void {
-  const { reading, settings } = site;
-  const hosts = membersOf(reading, "cinder-volume-lvm", "cinder-volume", "storage");
-  const controllers = withRole(site, "controller");
+  const [hosts, controllers] = [withRole(site, "volume"), withRole(site, "controller")];
   const at = add({ name: "lvm", ...LVM, options: { target_helper: "tgtadm" } });
-  draft.take(
-    `${at}.options.volume_group`,
-    settings.text("cinder_volume_group"),
-    "the volume group",
-  );
-  if (controllers.length > 1 || hosts.some((host) => host !== controllers[0]))
+  const group = site.settings.text("cinder_volume_group", hosts.length > 0 ? hosts : controllers);
+  draft.take(`${at}.options.volume_group`, group, "the volume group");
+  if (hosts.length === 0 && controllers.length > 1)
     draft.doubt(
       `${at}.driver`,
-      `the site has LVM on ${some(hosts)}. Here it works only on the controller of a cloud that has one`,
+      "the group storage is empty. Give the role volume to the hosts that have the volume group",
     );
 }
 
