@@ -23,7 +23,7 @@ const check: Check = () => ({ params: { units: [SOCKET] }, verify: "lib/verify-u
 export const afterFencing: Service = {
   name: "after-fencing",
   layer: "ha",
-  roles: ["controller", "compute", "network", "storage"],
+  roles: ["controller", "compute", "network", "storage", "volume"],
   when: (cloud) => !hasOneController(cloud),
   mode: "per host",
   manager: "systemd",
