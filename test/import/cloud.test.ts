@@ -287,6 +287,10 @@ test.serial("it moves through files, without the old cloud", async (t) => {
     );
   old.close();
   fs.renameSync(world.at("second"), world.at("carried"));
+  await t.throwsAsync(
+    world.run(readPlan(world.at("first/plan.yaml")), { folder: world.at("first") }),
+    { message: /first has an export, which must stay/ },
+  );
   for (const folder of ["first", "carried"])
     await world.run(readPlan(world.at(`${folder}/plan.yaml`)));
   hasMoved(t, old, world);

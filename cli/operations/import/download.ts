@@ -19,6 +19,9 @@ export interface Remote {
 const SAVE_BYTES = 512 * MIB;
 const ZEROS = Buffer.alloc(MIB);
 
+/** A complete export has it beside its disks. */
+export const exportedPlan = (folder: string): string => path.join(folder, "plan.yaml");
+
 export class Downloads {
   constructor(
     readonly folder: string,

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { plural } from "../../../components/util/text";
-import { Downloads } from "./download";
+import { Downloads, exportedPlan } from "./download";
 import { chosen, type Disk, type Image, type Project, type Server, writePlan } from "./plan";
 import type { Request } from "./run";
 import { Source } from "./source";
@@ -15,7 +15,7 @@ export async function runExport(
 ): Promise<void> {
   if (plan.source.kind === "files")
     throw new Error("this plan's disks are files already. Fix: use ./cloud import run");
-  const result = path.join(folder, "plan.yaml");
+  const result = exportedPlan(folder);
   if (fs.existsSync(result))
     throw new Error(
       `${result} exists, so this export is complete. Fix: choose another folder, or delete that file`,

@@ -1,6 +1,7 @@
+import * as fs from "node:fs";
 import { plural, some } from "../../../components/util/text";
 import { needConverters } from "./convert";
-import { Downloads } from "./download";
+import { Downloads, exportedPlan } from "./download";
 import { chosen, contents, type Plan } from "./plan";
 import { Source } from "./source";
 import { checkTarget, type Work } from "./target/check";
@@ -37,6 +38,9 @@ export async function runImport(
   { approve, folder, plan, servers }: Request,
 ): Promise<void> {
   const { admin, say } = target;
+  // Its disks have the names of downloads, which are deleted after the copy.
+  if (fs.existsSync(exportedPlan(folder)))
+    throw new Error(`--work: ${folder} has an export, which must stay. Fix: name another folder`);
   const downloads = new Downloads(folder, say);
   const source = new Source(plan.source, downloads, say);
   const part = chosen(plan, servers);

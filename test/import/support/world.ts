@@ -184,7 +184,12 @@ export class World {
 
   run(
     plan: Plan,
-    { servers = [] as readonly string[], throughGlance = false, approves = true } = {},
+    {
+      servers = [] as readonly string[],
+      throughGlance = false,
+      approves = true,
+      folder = this.at("work"),
+    } = {},
   ): Promise<void> {
     const target = {
       admin: this.cloud.admin,
@@ -195,6 +200,6 @@ export class World {
       summary.forEach(this.say);
       return Promise.resolve(approves);
     };
-    return runImport(target, { plan, servers, folder: this.at("work"), approve });
+    return runImport(target, { plan, servers, folder, approve });
   }
 }

@@ -50,7 +50,7 @@ export function describeServices(draft: Draft, site: Site): void {
 function describeName(draft: Draft, { settings }: Site): void {
   const name = settings.text("kolla_external_fqdn");
   if (!name || isIP(name)) return;
-  draft.set("tls.name", name);
+  draft.ask("tls.name", name, "this is the old cloud's. Choose another while both clouds run");
   draft.ask(
     "tls.certificate",
     null,
