@@ -177,6 +177,7 @@ test.serial(
         .map(({ document }) => document.step.service),
     );
     t.deepEqual([...services].sort(), [
+      "after-fencing",
       "base",
       "ceph-client",
       "housekeeping",

@@ -96,5 +96,5 @@ test("a leftover is found on a later page, and never in another project or domai
     },
   }));
   await removeLeftovers("owners", { pending, resources: [] }, () => Promise.resolve(api));
-  t.deepEqual(changes, ["DELETE /v2.0/networks/admin", "DELETE /users/default"]);
+  t.deepEqual(changes, ["DELETE /v2.0/networks/admin", "DELETE /v3/users/default"]);
 });

@@ -40,7 +40,16 @@ export const afterFencing: Service = {
       inClear("it takes only a controller's name, and does nothing while that one answers"),
     ),
   ],
-  impacts: [],
+  impacts: [
+    {
+      files: [SOCKET_FILE],
+      how: "restarts",
+      what: "the socket for news of a fencing",
+      turns: false,
+      notice: "nobody",
+      apiCallsMayFail: false,
+    },
+  ],
   check,
   stages: {
     configure: {
@@ -123,11 +132,12 @@ function files({ cloud, host, hosts, services }: Target): ServiceFiles {
         "CollectMode=inactive-or-failed",
         "",
         "[Service]",
+        "Type=oneshot",
         `ExecStart=${FOLDER}/after-fencing.py ${CONF}`,
         "StandardInput=socket",
         "StandardOutput=journal",
         `SyslogIdentifier=${NAME}`,
-        `RuntimeMaxSec=${120 * cloud.timeFactor}`,
+        `TimeoutStartSec=${120 * cloud.timeFactor}`,
         URGENT,
       ),
     },

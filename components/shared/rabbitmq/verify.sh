@@ -33,19 +33,12 @@ ERLANG
 
 cpu_time() { systemctl show --property CPUUsageNSec --value rabbitmq-server.service; }
 
-# One that hangs uses no CPU time.
-is_busy() {
-  local before
-  before=$(cpu_time)
-  sleep 1
-  systemctl is-active --quiet rabbitmq-server.service && [[ $(cpu_time) != "$before" ]]
-}
-
 verify() {
-  local status code=0
+  local status code=0 used
+  used=$(cpu_time)
   status=$(node_status 2>/dev/null) || code=$?
-  # A step still waits for a real answer before the next node restarts.
-  if ((code == 124)) && checking && is_busy; then
+  # One that hangs uses no CPU time. A step still waits for a real answer before the next node restarts.
+  if ((code == 124)) && checking && [[ $(cpu_time) != "$used" ]]; then
     echo "warning: too busy to answer in time"
     return
   fi

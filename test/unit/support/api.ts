@@ -13,7 +13,7 @@ export async function apiWith(
   const changes: string[] = [];
   const server = http.createServer((request, response) => {
     const url = new URL(request.url!, `http://${request.headers.host!}`);
-    const [name = "", id] = url.pathname.replace(/^\/(v2[.0]*\/)?(os-)?/, "").split("/");
+    const [name = "", id] = url.pathname.replace(/^\/(v2[.0]*\/|v3\/)?(os-)?/, "").split("/");
     const kind = name.replace("-", "_");
     const list = lists[kind] ?? [];
     if (kind === "auth") {
