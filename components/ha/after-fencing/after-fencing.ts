@@ -18,7 +18,7 @@ const SOCKET = `${NAME}.socket`;
 const SOCKET_FILE = `/etc/systemd/system/${SOCKET}`;
 const WITH_TCP = ["management", "storage", "replication"] as const;
 
-const check: Check = () => ({ params: { units: [SOCKET] }, verify: "lib/verify-units.sh" });
+const check: Check = () => ({ params: { units: [SOCKET] }, verify: "after-fencing/verify.sh" });
 
 export const afterFencing: Service = {
   name: "after-fencing",
