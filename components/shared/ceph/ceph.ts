@@ -56,6 +56,7 @@ export const ceph: Service = {
     "a majority of the monitors, every OSD of the host up, no placement group without its copies",
   memoryMiB: 700,
   operations,
+  afterFencing: "ceph/fenced.sh",
   reserve: ({ ceph }, { disks }) => {
     const osds = Math.max(1, disks.length);
     // An OSD exceeds its target while it recovers. The rest is for monitor and manager.
