@@ -80,12 +80,20 @@ async function main(): Promise<void> {
     const writes = new VolumeClient(servers, await servers.boot("writes"));
     await servers.reached(pinged);
     await writes.start();
+    // It may cut the host's power.
+    const prepare = async (fault: Fault, action?: Action): Promise<void> => {
+      if (!action) return;
+      const host = await victim(lab, fault, pinged);
+      for (const each of [pinged, writes.guest]) await moveTo(spared(lab, host), lab, servers, each);
+      await action(lab, host);
+      await untilHealthy(lab, 600);
+    };
     for (const fault of chosen) {
       const rounds: Round[] = [];
-      await prepare(lab, fault, pinged, fault.setUp);
+      await prepare(fault, fault.setUp);
       try {
         while (rounds.length < Number(option("rounds", "1"))) {
-          await prepare(lab, fault, pinged, fault.beforeRound);
+          await prepare(fault, fault.beforeRound);
           const round = await measure(lab, fault, servers, pinged, writes);
           rounds.push(round);
           console.error(
@@ -93,19 +101,13 @@ async function main(): Promise<void> {
           );
         }
       } finally {
-        await prepare(lab, fault, pinged, fault.tearDown);
+        await prepare(fault, fault.tearDown);
       }
       const row = summary(fault, rounds);
       table.row(...row);
       if (option("write", "") === "true") write(lab, row);
     }
   });
-}
-
-async function prepare(lab: Lab, fault: Fault, server: Guest, action?: Action): Promise<void> {
-  if (!action) return;
-  await action(lab, await victim(lab, fault, server));
-  await untilHealthy(lab, 600);
 }
 
 async function victim(lab: Lab, { on }: Fault, server: Guest): Promise<HostConfig> {
