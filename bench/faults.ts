@@ -84,7 +84,8 @@ async function main(): Promise<void> {
     const prepare = async (fault: Fault, action?: Action): Promise<void> => {
       if (!action) return;
       const host = await victim(lab, fault, pinged);
-      for (const each of [pinged, writes.guest]) await moveTo(spared(lab, host), lab, servers, each);
+      for (const each of [pinged, writes.guest])
+        await moveTo(spared(lab, host), lab, servers, each);
       await action(lab, host);
       await untilHealthy(lab, 600);
     };
