@@ -186,8 +186,9 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       `timeout server ${answerTimeout(cloud)}`,
       `default-server inter ${haproxy.interMs}ms fall ${haproxy.fall} rise ${haproxy.rise}`,
     ]),
-    ...peers(cloud, host),
     section("frontend alive", [`bind ${ALIVE.join(":")}`, "mode http", "no log", "monitor-uri /"]),
+    // It differs by host. Next to the defaults, it would give each host a diff of its own in a report.
+    ...peers(cloud, host),
     ...(cloud.monitoring.enabled
       ? [section("frontend metrics", metricsFrontend(cloud, host))]
       : []),

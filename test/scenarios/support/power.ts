@@ -15,7 +15,7 @@ interface Request {
 /** A request that waits for a locked table. Its client has no timeout and no keepalive, so only the cloud can end it. */
 async function requestUnderWay(holder: string): Promise<Request> {
   const api = await site.admin();
-  const lock = "LOCK TABLES neutron.address_scopes WRITE; DO SLEEP(20)";
+  const lock = `LOCK TABLES neutron.address_scopes WRITE; DO SLEEP(${20 * site.lab.cloud.timeFactor})`;
   await onControllers(`systemd-run --quiet --collect mariadb -e '${lock}'`);
   await until("the table locked", async () =>
     (await onControllers("mariadb -Ne 'SHOW PROCESSLIST'")).every((each) => each.includes("SLEEP")),
