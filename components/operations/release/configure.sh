@@ -11,8 +11,6 @@ compile() {
 }
 [[ -e $home/compiled ]] || change "compiled $home" compile
 
-# sudo ignores a file with a dot in its name.
-sudoers() { echo "/etc/sudoers.d/openstack-$(basename "${1//./-}")"; }
 allow() {
   install -m 440 "$home/etc/sudoers" "$1.new"
   visudo --check --quiet --file "$1.new"
