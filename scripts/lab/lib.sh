@@ -294,7 +294,14 @@ merge_pages() {
   [[ -e $STATE/ksm ]] && cg_dead "$(cg_pace)" || return 0
   mkdir -p "$(cg_pace)"
   # One for the machine. That of a second lab takes over when the first lab ends.
-  detach "$(cg_pace)" /dev/null flock "$STATE/ksm" bash -c "$(<"$HERE/pace.sh")"
+  detach "$(cg_pace)" /dev/null flock "$STATE/ksm" bash -c "$(<"$HERE/pace.sh")" pace.sh "$STATE/ksm"
+}
+
+# On a busy machine, merging can delay a failover by minutes. pace.sh starts it again.
+pause_merging() {
+  [[ -e $STATE/ksm ]] || return 0
+  echo "$EPOCHSECONDS" >"$STATE/ksm"
+  echo 0 >/sys/kernel/mm/ksm/pages_to_scan
 }
 
 merge_no_pages() {

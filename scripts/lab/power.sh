@@ -101,6 +101,7 @@ power_off() {
   drop_peers "$1"
   if cg_alive "$(cg_host "$1")"; then
     echo 1 >"$(cg_host "$1")/cgroup.kill"
+    pause_merging
     printf '%(%FT%T)T off: %s\n' -1 "$2" | tee -a "$dir/console.log" >"$dir/power"
   fi
   cg_end "$(cg_host "$1")"
