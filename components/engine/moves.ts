@@ -2,7 +2,7 @@ import { presentHosts } from "../config";
 import { type Purposes, service, servicesIn } from "../core/catalogue";
 import type { Context } from "../core/context";
 import { remember } from "../util/once";
-import type { MoveStage, Stage, StepContent } from "../core/document";
+import { type MoveStage, scriptFile, type Stage, type StepContent } from "../core/document";
 import { jobUnit } from "../core/jobs";
 import { hostsRunning } from "../core/runs-on";
 import type { Order, PlannedStep } from "./order";
@@ -11,6 +11,13 @@ import type { Host } from "../core/host";
 import { ENVIRONMENTS, hasEnvironment, programPath } from "../release/environment";
 import { type Direction, directionOf, type History } from "../release/history";
 import { haltsOf, switchOrder } from "../release/upgrade";
+
+const RESUMABLE = "/usr/local/lib/openstack-ha/resumable";
+
+const migration = (commands: readonly string[]): StepContent => ({
+  files: { [`${RESUMABLE}/sitecustomize.py`]: { content: scriptFile("release/resumable.py") } },
+  params: { commands, resumable: RESUMABLE },
+});
 
 /**
  * The steps of an upgrade, of its way back and of its end, and the order that they put the usual steps in (docs/decisions/0056).
@@ -143,7 +150,7 @@ export class Moves {
     const commands = (entry.upgrade!.expand ?? []).map((each) =>
       programPath(this.context.cloud, each),
     );
-    return this.once(entry, "expand", { params: { commands } }, () => this.backup());
+    return this.once(entry, "expand", migration(commands), () => this.backup());
   }
 
   private revert(entry: Service): readonly PlannedStep[] {
@@ -159,7 +166,7 @@ export class Moves {
     const { contract = [], migrate = [] } = entry.upgrade!;
     const commands = [...migrate, ...contract];
     return this.direction === "final" && commands.length > 0
-      ? this.once(entry, "contract", { params: { commands } }, () => [])
+      ? this.once(entry, "contract", migration(commands), () => [])
       : [];
   }
 
@@ -167,7 +174,7 @@ export class Moves {
   private once(
     entry: Service,
     stage: MoveStage,
-    { params, script = [] }: StepContent,
+    { params, script = [], ...content }: StepContent,
     after: () => readonly PlannedStep[],
   ): readonly PlannedStep[] {
     if (!entry.upgrade!.expand) return [];
@@ -177,6 +184,7 @@ export class Moves {
         stage,
         this.controllers[0]!,
         {
+          ...content,
           params: { ...params, release: this.history.upgradedTo!, stage },
           script: ["release/once.sh", script, "release/stage.sh"].flat(),
         },

@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2154,SC2086
 # release: one service's check, expand, revert or contract. Commands are split into words.
 
+# run_commands [VARIABLE=VALUE]
 run_commands() {
   local command commands
   mapfile -t commands < <(param commands)
   for command in "${commands[@]}"; do
-    retry_transient_sql as "$STEP_SERVICE" $command ||
+    retry_transient_sql as "$STEP_SERVICE" "$@" $command ||
       fail "expected \`$command\` to succeed, got an error. Fix: see the log, then run ./cloud up again"
   done
 }
@@ -41,13 +42,13 @@ stage_check() {
   fail "expected the upgrade check of $target to pass, got: ${said%.}. Fix: correct that, or set release back"
 }
 
-stage_expand() { run_commands; }
+stage_expand() { run_commands "PYTHONPATH=$(param resumable)"; }
 
 stage_revert() {
   forget "stage = 'backup' OR (service = '$STEP_SERVICE' AND stage IN ('check', 'expand'))"
   if declare -F revert >/dev/null; then revert; fi
 }
 
-stage_contract() { run_commands; }
+stage_contract() { stage_expand; }
 
 once "$STEP_SERVICE" "$(param stage)" "stage_$(param stage)"
