@@ -30,6 +30,8 @@ each_part() {
 # run_job KIND FUNCTION
 run_job() {
   local status reason
+  # This controller died during a job. Elsewhere, restic would respect that lock for half an hour.
+  if [[ -e $WORK ]] && openstack-ha-restic unlock --quiet; then rm -rf "$WORK"; fi
   is_chosen || exit 0
   note() { retry_transient_sql sql "UPDATE openstack_ha.backups SET $2 WHERE kind = '$1'"; }
   note "$1" "begun = $BEGUN"
