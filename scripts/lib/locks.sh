@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Locks that all hosts share: an entry in Pacemaker's configuration, which creates it once, whichever hosts ask at the same time; or
 # a lock of RADOS, for Ceph's hosts, which need not be controllers. The lock names its holder and when it expires, so that a holder
-# that lost power does not block the others for long.
+# that lost power does not block the others for long. Fencing releases its locks at once.
 
 # Longer than anything done under a lock: a bootstrap has 600 s.
 LOCK_SECONDS=$((630 * ${TIME_FACTOR:-1}))
@@ -30,7 +30,7 @@ with_cluster_lock() {
 with_ceph_lock() {
   local pool
   wait_for 60 "Ceph's monitors to answer for the lock $1" ceph_pools
-  pool=$(ceph_pools | jq -r '(min_by(.pool_id) // empty).pool_name')
+  pool=$(oldest_pool)
   if [[ -z $pool ]]; then
     shift
     "$@"
@@ -90,6 +90,17 @@ take_lock() {
 # release_lock KEEPER NAME VALUE: not if it has expired, and is another host's by now.
 release_lock() { lock_delete "$1" "$(lock_id "$2")" "$3" >/dev/null 2>&1 || true; }
 
+# release_locks_of HOST KEEPER NAME...: it is fenced. Its steps begin again with the next `up`.
+release_locks_of() {
+  local name value
+  for name in "${@:3}"; do
+    value=$(lock_value "$2" "$(lock_id "$name")") || continue
+    [[ ${value% *} != *" on $1" ]] || release_lock "$2" "$name" "$value"
+  done
+}
+
+cluster_locks() { cibadmin --query --scope crm_config | sed -n "s/.*<cluster_property_set id=\"$(lock_id '')\([^\"]*\)\".*/\1/p"; }
+
 lock_problem() {
   local where="the ${1%%:*} lock $2"
   if [[ -n $3 ]]; then
@@ -128,5 +139,6 @@ lock_delete() {
 }
 
 ceph_pools() { timeout 20 ceph osd pool ls detail --format json </dev/null; }
+oldest_pool() { ceph_pools | jq -r '(min_by(.pool_id) // empty).pool_name'; }
 ceph_lock() { timeout 20 rados --pool "${1#ceph:}" lock "${@:2}" </dev/null; }
 ceph_lockers() { ceph_lock "$1" info "$2" "$2" 2>/dev/null | jq -r ".lockers[]? | $3"; }

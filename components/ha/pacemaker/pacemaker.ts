@@ -76,6 +76,7 @@ export const pacemaker: Service = {
   disabled: ["pcsd-ruby.service", "pcsd.service"],
   units: ["corosync.service", "pacemaker.service"],
   // pacemakerd watches the other daemons of Pacemaker. The unit's CPU time says nothing: MariaDB runs in it.
+  afterFencing: "pacemaker/fenced.sh",
   watched: { "pacemaker.service": { seconds: 10, command: ["crmadmin", "--pacemakerd"] } },
   ports: [
     udp(5405, "Corosync (knet)", encrypted("AES-256, the cluster's key")),

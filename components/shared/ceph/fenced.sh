@@ -4,6 +4,8 @@
 #
 #   fenced.sh HOST
 set -euo pipefail
+# shellcheck source=../../../scripts/lib/locks.sh
+. /usr/local/lib/openstack-ha/locks.sh
 
 for monitor in /run/ceph/ceph-mon.*.asok; do
   [[ -S $monitor ]] || continue
@@ -14,4 +16,6 @@ for monitor in /run/ceph/ceph-mon.*.asok; do
   fi
   # A manager that does run becomes a standby.
   timeout 60 ceph mgr fail "$1"
+  pool=$(oldest_pool)
+  [[ -z $pool ]] || release_locks_of "$1" "ceph:$pool" hosts restart
 done
