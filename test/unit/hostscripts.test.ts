@@ -714,12 +714,12 @@ serial(
 
 // ---- What status reports ----------------------------------------------------------------------------------------
 
-const status = (r: Room, service: string, params: Record<string, unknown> = {}) =>
+const status = (r: Room, service: string, params: Record<string, unknown> = {}, before = "") =>
   r.check(
     step({
       step: { service },
       params,
-      script: `${r.usePrograms}${readScript(`${service}/verify.sh`)}\n${readScript("lib/verify.sh")}`,
+      script: `${r.usePrograms}${before}${readScript(`${service}/verify.sh`)}\n${readScript("lib/verify.sh")}`,
     }),
   );
 
@@ -762,8 +762,8 @@ test("status names what is wrong with a host: a failed unit's cause, a full disk
 test("status names what Ceph warns of, and an object whose copies differ", async (t) => {
   const r = room(t);
   r.program(
-    "ceph",
-    `case "$*" in
+    "python3",
+    `case "\${*:3}" in
 *"osd tree"*) echo '{"nodes": [{"id": -2, "type": "host", "name": "ctl1", "children": [0]}, {"id": 0, "type": "osd", "status": "up"}]}' ;;
 *status*) cat ${r.at("host/status")} ;;
 esac`,
@@ -783,7 +783,8 @@ esac`,
         quorum: [0, 1, 2],
       }),
     );
-    return (await status(r, "ceph", { disks: 3, monitor: false, state: "active" })).stdout;
+    const params = { disks: 3, monitor: false, state: "active" };
+    return (await status(r, "ceph", params, readScript("ceph/client.sh"))).stdout;
   };
   t.regex(
     await reported("active+clean+inconsistent"),
@@ -793,6 +794,7 @@ esac`,
     await reported("active+clean", { OSD_NEARFULL: "1 nearfull osd(s)" }),
     /Ceph: 1 nearfull osd/,
   );
+  t.regex(await reported("active+clean", { OSD_FULL: "1 full osd(s)" }), /All writes wait\. Fix: /);
   t.regex(
     await reported("active+clean+scrubbing", { RECENT_CRASH: "1 crash" }),
     /"differences": \[\]/,

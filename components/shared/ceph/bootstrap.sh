@@ -15,9 +15,6 @@ fsid=$(param fsid)
 # shellcheck source=restore.sh
 . /usr/local/lib/openstack-ha/ceph/restore.sh
 
-# With a limit: without a majority of monitors it waits for ever.
-ceph() { timeout 30 ceph "$@" </dev/null; }
-
 quorum() { ceph quorum_status --format json | jq -e '.quorum | length > 0' >/dev/null; }
 with_restart_lock() { with_ceph_lock restart with_cluster_lock restart "$@"; }
 # Every other monitor is in quorum, which then survives the restart of this one.
@@ -91,7 +88,7 @@ elif [[ -e $MONITOR_DATA/openstack-ha-made ]]; then
   change "removed monitor $STEP_HOST" remove_monitor
 fi
 
-if [[ $(ceph osd get-require-min-compat-client) != mimic ]]; then
+if [[ $(ceph osd dump --format json | jq -r .require_min_compat_client) != mimic ]]; then
   # Older clients cannot delete an image while servers use clones of it.
   change "clients from mimic on" ceph osd set-require-min-compat-client mimic
 fi

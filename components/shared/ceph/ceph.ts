@@ -31,13 +31,15 @@ import { restoredParam } from "./restored";
 const MSGR2 = encrypted("msgr2 secure, a key of Ceph");
 
 /** Ceph works on this host, and no object lacks a copy. */
+const CLIENT = "ceph/client.sh";
+
 const check: Check = (cloud, host) => ({
   params: {
     disks: storingHosts(cloud.hosts).reduce((sum, { disks }) => sum + Math.max(1, disks.length), 0),
     monitor: monitors(cloud.hosts).some(({ name }) => name === host.name),
     state: leavesCeph(host) ? "drained" : "active",
   },
-  verify: "ceph/verify.sh",
+  verify: [CLIENT, "ceph/verify.sh"],
 });
 
 /** Ceph on the storage hosts: a monitor, a manager and an OSD for each disk. */
@@ -147,6 +149,7 @@ export const ceph: Service = {
           .map((user) => `ceph-${user}`)
           .concat("ceph-admin", "ceph-mon", luksSecrets(cloud)),
         script: [
+          CLIENT,
           ...luksScripts(cloud),
           ...(cloud.security.rotation ? ["ceph/own-keys.sh"] : []),
           "ceph/bootstrap.sh",
@@ -187,7 +190,7 @@ export const ceph: Service = {
             .filter((pool) => pool !== clusterOf(cloud).pools.vms),
           size: cloud.ceph.replicas,
         },
-        script: "ceph/classes.sh",
+        script: [CLIENT, "ceph/classes.sh"],
       }),
     },
   },

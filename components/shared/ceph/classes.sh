@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # ceph, verify: each pool is on the OSDs of its device class. Without classes, rules that an operator has chosen stay.
 
-ceph() { timeout 30 ceph "$@" </dev/null; }
-
 # shellcheck source=racks.sh
 . /usr/local/lib/openstack-ha/ceph/racks.sh
 # shellcheck source=trash.sh

@@ -2,7 +2,6 @@
 # ceph, start: this host's manager and OSDs run, and every object has its copies. An OSD restarts only while every object has them, and
 # no other OSD restarts.
 
-ceph() { timeout 30 ceph "$@" </dev/null; }
 with_restart_lock() { with_ceph_lock restart with_cluster_lock restart "$@"; }
 healthy() { copies_complete; }
 ready() { verify; }

@@ -2,7 +2,7 @@
 # ceph, verify: this host's monitor is in quorum, its OSDs are up, every object has its copies, and Ceph reports no other problem.
 
 copies_complete() {
-  local state=${1:-$(timeout 20 ceph --format json status 2>/dev/null </dev/null)} left
+  local state=${1:-$(ceph status --format json 2>/dev/null)} left
   left=$(jq '[.pgmap.pgs_by_state[]? | select(.state_name | (startswith("active") | not) or test("degraded|undersized|recover|inconsistent")) | .count] | add // 0' <<<"${state:-null}") || left=unknown
   [[ $left == 0 ]] || {
     echo "Ceph: $left placement groups lack copies, are inconsistent or not active"
@@ -18,7 +18,7 @@ problems() {
 
 verify() {
   local state up warning
-  state=$(timeout 20 ceph --format json status 2>/dev/null </dev/null) || {
+  state=$(ceph status --format json 2>/dev/null) || {
     echo "Ceph's monitors do not answer on $STEP_HOST"
     return 1
   }
@@ -32,7 +32,7 @@ verify() {
   if [[ $(param state) != drained && $(jq -r '.osdmap | "\(.num_osds) \(.num_up_osds)"' <<<"$state") == "$(param disks) $(param disks)" ]]; then
     up=up
   else
-    up=$(timeout 20 ceph --format json osd tree 2>/dev/null </dev/null | jq -r --arg host "$STEP_HOST" '
+    up=$(ceph osd tree --format json 2>/dev/null | jq -r --arg host "$STEP_HOST" '
     (.nodes[] | select(.type == "host" and .name == $host) | .children) as $own
     | [.nodes[] | select(.id as $id | $own | index($id)) | .status] | unique | join(",")') || up=unknown
   fi
@@ -57,6 +57,8 @@ verify() {
   warning=
   ! checking || warning=$(problems "$state")
   [[ -z $warning ]] || {
+    jq -e '.health.checks.OSD_FULL | not' <<<"$state" >/dev/null ||
+      warning+=". All writes wait. Fix: see \"Ceph is full\" in docs/storage.md"
     echo "Ceph: $warning"
     return 1
   }
