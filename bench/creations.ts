@@ -2,6 +2,7 @@ import type { Guests } from "../components/access/guests";
 import { eventually, type Json, type OpenStack, type Thing } from "../components/access/openstack";
 import { stretched } from "../components/core/time";
 import { seconds, sleep } from "../test/support/lab";
+import type { Activity } from "./activities";
 
 const NAME = "bench-created";
 const SERVERS = 10;
@@ -16,7 +17,7 @@ const KINDS = [
 ] as const;
 
 /** Creates servers and volumes, and sees what becomes of them. */
-export class Creations {
+export class Creations implements Activity {
   private requests: Promise<unknown> = Promise.resolve();
   private began = 0;
 

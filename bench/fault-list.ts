@@ -1,15 +1,16 @@
 import * as path from "node:path";
+import type { Guests } from "../components/access/guests";
+import { eventually, OpenStack } from "../components/access/openstack";
 import { onHost } from "../components/access/ssh";
 import { type HostConfig, hostsWith, type NetworkName } from "../components/config";
 import { NICS } from "../components/hosts/created";
 import { scriptPath } from "../components/util/paths";
-import { type Lab, power, run, sleep } from "../test/support/lab";
+import { type Lab, power, printed, run, sleep } from "../test/support/lab";
+import { type Activity, Change, Interrupted, restoring, SecondServer } from "./activities";
+import { Creations } from "./creations";
+import { computeOnly } from "./placing";
 
 /** The faults that bench/faults.ts measures. */
-
-/** Faults of a compute host hit the first. A lab without one has none of those faults. */
-export const computeOnly = ({ cloud }: Lab): HostConfig[] =>
-  cloud.hosts.filter(({ roles }) => roles.join() === "compute");
 
 /** The clients go on meanwhile. */
 export type Action = (lab: Lab, host: HostConfig) => Promise<unknown>;
@@ -25,6 +26,23 @@ const WRITER: Victim = {
 };
 
 const HAS_VIP = "crm_resource --resource vip-internal --locate --quiet";
+
+/** As job.sh of the service backup chooses. */
+const TAKES_BACKUPS: Victim = {
+  leads: `mariadb -Ne 'SELECT node_name FROM mysql.wsrep_cluster_members ORDER BY BINARY node_name IN (SELECT name FROM openstack_ha.writer),
+    node_name DESC LIMIT 1' | grep -qxF "$(hostname)"`,
+};
+
+const HAS_RESTART_LOCK = `cibadmin --query --scope crm_config | grep "lock-restart.* on $(hostname) "`;
+
+/** Neutron's migrations have changed a table, and have not ended. */
+const MIGRATES = `pgrep -f 'neutron-db-manage.*--expand' && mariadb -Ne "SELECT 1 FROM information_schema.tables
+  WHERE table_schema = 'neutron' AND create_time > NOW() - INTERVAL 30 SECOND" | grep 1`;
+
+/** A lab's OSDs are files on the machine's disk. So they count as full after 1 % more. The writer blocks then. */
+const FILL_CEPH = `used=$(ceph osd df --format json | jq '[.nodes[].utilization] | max / 100')
+  for each in nearfull:0.005 backfillfull:0.007 full:0.01; do ceph osd set-\${each%:*}-ratio $(jq -n "$used + \${each#*:}"); done
+  timeout --signal KILL 20 rados --pool volumes bench 20 write --concurrent-ios 1 -b 1M --no-cleanup >/dev/null || [ $? = 137 ]`;
 
 export interface Fault {
   readonly name: string;
@@ -43,8 +61,12 @@ export interface Fault {
   readonly isHardware?: boolean;
   /** One more client creates and deletes networks. It costs too much CPU time to run during every fault. */
   readonly withNetworkClient?: boolean;
-  /** Likewise, one that creates servers and volumes. */
-  readonly withCreations?: boolean;
+  readonly during?: (lab: Lab, host: HostConfig, servers: Guests) => Activity | Promise<Activity>;
+  readonly alsoHits?: readonly HostConfig[];
+  /** What `status` has to tell the operator meanwhile. */
+  readonly advice?: RegExp;
+  /** The lab lacks what it needs. */
+  readonly isMissing?: boolean;
   /** The server that is pinged runs on that controller. */
   readonly withServer?: boolean;
   /** In a cloud whose compute hosts are all controllers, no client inside survives it. */
@@ -178,7 +200,7 @@ async function daemons(lab: Lab, host: HostConfig): Promise<string[]> {
 
 export async function faults(lab: Lab): Promise<Fault[]> {
   const [controller] = hostsWith(lab.cloud, "controller");
-  const [compute] = computeOnly(lab);
+  const [compute, second] = computeOnly(lab);
   const shown = await run(scriptPath("lab/lab"), ["show", lab.stack, "--json"], 60);
   labHosts = (JSON.parse(shown) as { hosts: LabHost[] }).hosts;
   const ofController = await daemons(lab, controller!);
@@ -210,7 +232,37 @@ export async function faults(lab: Lab): Promise<Fault[]> {
     {
       ...powerLoss("vip", FENCED),
       name: "a controller loses power while servers and volumes are created",
-      withCreations: true,
+      during: async (lab, _, servers) => new Creations(await OpenStack.admin(lab.outputs), servers),
+    },
+    {
+      ...powerLoss("vip", FENCED),
+      ...restoring(),
+      name: "a controller loses power while `up` restarts a service there",
+      during: (lab, host) => new Change(lab, host, "nova.cpuAllocationRatio 5", HAS_RESTART_LOCK),
+    },
+    {
+      ...powerLoss(TAKES_BACKUPS, FENCED),
+      name: "a controller loses power while it takes a backup",
+      isMissing: !lab.cloud.backup,
+      during: (lab, host) => new Interrupted(lab, host, "backup", "pgrep -x mariadb-backup"),
+      tearDown: ({ stack }) => printed(`backup --check --stack ${stack}`),
+    },
+    {
+      ...powerLoss("broker", FENCED),
+      name: "a controller loses power while it migrates a schema in an upgrade of OpenStack",
+      // The lab keeps the new release.
+      isMissing: lab.cloud.release !== "2025.1",
+      // The worst moment lasts longer: a table has changed, and the schema's version hasn't.
+      beforeRound: shell(`mariadb neutron -e 'CREATE TRIGGER slow BEFORE UPDATE ON alembic_version
+        FOR EACH ROW SET @slept = SLEEP(5)'`),
+      during: (lab, host) => new Change(lab, host, "release 2026.1", MIGRATES),
+      inject: async (lab, { name }) => {
+        await power(lab, "off", name);
+        const other = hostsWith(lab.cloud, "controller").at(-1)!;
+        await eventually("the trigger's end", 60, () =>
+          shell("mariadb neutron -e 'DROP TRIGGER IF EXISTS slow'")(lab, other),
+        );
+      },
     },
     { ...powerLoss("gateway", FENCED), name: "the active gateway loses power" },
     {
@@ -220,10 +272,20 @@ export async function faults(lab: Lab): Promise<Fault[]> {
     },
     powerLoss("compute", EVACUATED),
     {
+      ...powerLoss("compute", "their servers start on other hosts"),
+      name: "two compute hosts lose power together",
+      // At most half may be silent.
+      isMissing: !second || hostsWith(lab.cloud, "compute").length < 4,
+      alsoHits: second ? [second] : [],
+      during: (lab, _, servers) => new SecondServer(lab, second!, servers),
+      inject: (lab, host) =>
+        Promise.all([host, second!].map(({ name }) => power(lab, "off", name))),
+    },
+    {
       name: "all controllers lose power at once",
       heals: "Pacemaker starts the newest copy of the database",
       on: "vip",
-      seconds: 300,
+      seconds: 120,
       stopsAllControllers: true,
       inject: async (lab, host) => {
         await onControllers((lab, { name }) => power(lab, "off", name))(lab, host);
@@ -348,6 +410,19 @@ export async function faults(lab: Lab): Promise<Fault[]> {
       isHardware: true,
     },
     {
+      name: "Ceph fills up",
+      heals: "**a person** does what `status` says, and deletes data",
+      on: "vip",
+      seconds: 90,
+      inject: shell(FILL_CEPH),
+      advice: /full osd.*Fix: /,
+      undo: shell(
+        "ceph osd set-full-ratio 0.95 && rados --pool volumes cleanup --prefix benchmark_data",
+      ),
+      tearDown: shell("ceph osd set-backfillfull-ratio 0.9 && ceph osd set-nearfull-ratio 0.85"),
+      isHardware: true,
+    },
+    {
       name: "the disk of a controller hangs",
       heals: "Galera goes on without that member",
       on: "broker",
@@ -437,7 +512,9 @@ export async function faults(lab: Lab): Promise<Fault[]> {
       .filter((daemon) => !ofController.includes(daemon))
       .map((daemon) => hang(daemon, "compute")),
   ];
-  return all.filter(({ on, withServer }) =>
-    withServer ? controller!.roles.includes("compute") : on !== "compute" || compute,
+  return all.filter(
+    ({ isMissing, on, withServer }) =>
+      !isMissing &&
+      (withServer ? controller!.roles.includes("compute") : on !== "compute" || compute),
   );
 }

@@ -8,6 +8,7 @@ import type { Guest, Guests } from "../components/access/guests";
 import { onHost } from "../components/access/ssh";
 import { eventually, type Json, OpenStack } from "../components/access/openstack";
 import { stretched } from "../components/core/time";
+import { cloudHealth, problems } from "../components/guards/health";
 import { program } from "../tools/program";
 import {
   failures,
@@ -25,8 +26,9 @@ import {
   vipHolder,
   worstGap,
 } from "../test/support/lab";
-import { Creations } from "./creations";
-import { type Action, computeOnly, type Fault, faults, MIGRATED, shell } from "./fault-list";
+import { LONGEST_WAIT_SECONDS } from "./activities";
+import { type Action, type Fault, faults, MIGRATED, shell } from "./fault-list";
+import { computeOnly, moveTo, spared } from "./placing";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 import { PACKAGE } from "../components/util/paths";
 
@@ -85,7 +87,7 @@ async function main(): Promise<void> {
       if (!action) return;
       const host = await victim(lab, fault, pinged);
       for (const each of [pinged, writes.guest])
-        await moveTo(spared(lab, host), lab, servers, each);
+        await moveTo(spared(lab, [host]), lab, servers, each);
       await action(lab, host);
       await untilHealthy(lab, 600);
     };
@@ -120,33 +122,6 @@ async function victim(lab: Lab, { on }: Fault, server: Guest): Promise<HostConfi
     );
   const name = await (on === "gateway" ? gateway(lab, server) : vipHolder(lab));
   return lab.cloud.hosts.find((host) => host.name === name)!;
-}
-
-/** The compute hosts that a fault of this host leaves alone: those without other roles, if there are any. */
-function spared(lab: Lab, hit: HostConfig): HostConfig[] {
-  const others = hostsWith(lab.cloud, "compute").filter((each) => each !== hit);
-  const alone = others.filter((each) => computeOnly(lab).includes(each));
-  return alone.length > 0 ? alone : others;
-}
-
-/** To the first of these hosts, unless it is on one of them. */
-async function moveTo(
-  hosts: readonly HostConfig[],
-  lab: Lab,
-  servers: Guests,
-  { id }: Guest,
-): Promise<void> {
-  const hostOf = async (): Promise<unknown> => (await servers.isActive(id))["OS-EXT-SRV-ATTR:host"];
-  const [now, host] = [await hostOf(), hosts[0]!.name];
-  if (hosts.some(({ name }) => name === now)) return;
-  const api = await OpenStack.admin(lab.outputs);
-  const move = { "os-migrateLive": { host, block_migration: "auto" } };
-  await api.ask("POST", "compute", `/servers/${id}/action`, move);
-  await eventually(
-    `server ${id} on ${host}`,
-    300,
-    async () => (await hostOf()) === host || undefined,
-  );
 }
 
 /** A server that writes to a volume three times a second, and notes when. */
@@ -187,17 +162,26 @@ class VolumeClient {
   }
 }
 
-/** Messages of a host that no fault hits. @returns The longest time without one, and how many were lost. */
-async function messages(
+/**
+ * Send messages from a host that no fault hits.
+ * @returns What stops that, and gives the longest time without one, and how many were lost.
+ */
+function messages(
   lab: Lab,
   host: HostConfig,
   window: number,
-): Promise<{ gap: number; lost: number }> {
+): () => Promise<{ gap: number; lost: number }> {
   const input = fs.readFileSync(path.join(PACKAGE, "bench/messages.py"), "utf8");
-  const command = `python3 - ${window}`;
-  const answer = await onHost(lab.stack, host, command, { input, limitSeconds: window + 90 });
-  const [gap, lost] = answer.split(" ").map(Number);
-  return { gap: gap! * 1000, lost: lost! };
+  const [stop, most] = [`/run/bench-${Date.now()}`, LONGEST_WAIT_SECONDS + window];
+  const options = { input, limitSeconds: most + 90 };
+  const answer = onHost(lab.stack, host, `python3 - ${stop} ${most} && rm -f ${stop}`, options);
+  // Until it is awaited below.
+  answer.catch(() => undefined);
+  return async () => {
+    await shell(`touch ${stop}`)(lab, host);
+    const [gap, lost] = (await answer).split(" ").map(Number);
+    return { gap: gap! * 1000, lost: lost! };
+  };
 }
 
 async function measure(
@@ -211,7 +195,7 @@ async function measure(
   const hitsServer = fault.on === "compute" || fault.withServer;
   const canStartTwice = hitsServer && fault.heals !== MIGRATED;
   const host = await victim(lab, fault, server);
-  const others = spared(lab, host);
+  const others = spared(lab, [host, ...(fault.alsoHits ?? [])]);
   const hitsAll = fault.stopsAllControllers && computeOnly(lab).length === 0;
   await moveTo(hitsServer ? [host] : others, lab, servers, server);
   await moveTo(others, lab, servers, volume.guest);
@@ -220,17 +204,11 @@ async function measure(
   const { clients, writes } = await failoverClients(lab, fault);
   const pings = new Pinger(server.floating);
   await volume.longestGap();
-  const creations = fault.withCreations
-    ? new Creations(await OpenStack.admin(lab.outputs), servers)
-    : undefined;
-  await creations?.start();
+  const activity = await fault.during?.(lab, host, servers);
+  await activity?.start();
   for (const client of [...clients.values(), pings]) client.start();
-  const sent = hitsAll
-    ? Promise.resolve({ gap: 0, lost: 0 })
-    : messages(lab, others[0]!, WARM_UP_SECONDS + window);
-  // Until it is awaited below.
-  sent.catch(() => undefined);
-  await sleep(WARM_UP_SECONDS * 1000);
+  const stopMessages = hitsAll ? undefined : messages(lab, others[0]!, window);
+  await (activity?.worstMoment?.() ?? sleep(WARM_UP_SECONDS * 1000));
   const event = Date.now();
   const counts: number[] = [];
   const looks =
@@ -238,12 +216,16 @@ async function measure(
     setInterval(() => void hostsRunning(server).then((count) => counts.push(count)), 2000);
   await fault.inject(lab, host);
   await sleep(event + window * 1000 - Date.now());
+  const sent = stopMessages?.();
+  // Until it is awaited below.
+  sent?.catch(() => undefined);
   const until = await stopWhenAllAnswer(clients);
+  if (fault.advice) await advises(lab, fault.advice);
   if (fault.isHardware) await fault.undo?.(lab, host);
-  const { gap, lost } = await sent;
+  const { gap = 0, lost = 0 } = (await sent) ?? {};
   const worst = worstGap(clients, event, until);
   const [of, time] = gap > worst[1] ? ["messages", gap] : worst;
-  let by = [fault.heals, await creations?.result()].filter(Boolean).join(". ");
+  let by = [fault.heals, await activity?.result()].filter(Boolean).join(". ");
   await healed(lab, host, pings, HEALTHY_SECONDS).catch(async (error: unknown) => {
     if (fault.undo && !fault.isHardware) {
       by = `**a person**: ${String(error)}`;
@@ -273,6 +255,12 @@ async function measure(
     healthy: end - event,
     by,
   };
+}
+
+/** @throws Error unless a failed check has this text. */
+async function advises({ cloud }: Lab, advice: RegExp): Promise<void> {
+  const found = problems(await cloudHealth(cloud)).join("; ");
+  if (!advice.test(found)) throw new Error(`expected status to say ${advice.source}, got ${found}`);
 }
 
 /** The host that the server's packets to the external network take. Other routers may use other hosts. */

@@ -115,13 +115,13 @@ export async function failoverClients(
   return { clients, writes };
 }
 
-/** Stop when each client has an answer again, or after three minutes: an outage is measured to its end. @returns When that was. */
+/** Stop when each client has an answer again, or after five minutes: an outage is measured to its end. @returns When that was. */
 export async function stopWhenAllAnswer(clients: ReadonlyMap<string, Watcher>): Promise<number> {
   const all = [...clients.values()];
   const since = Date.now();
   const answers = ({ samples }: Watcher): boolean =>
     samples.some(({ ok, end }) => ok && end > since);
-  while (!all.every(answers) && Date.now() < since + 180_000) await sleep(100);
+  while (!all.every(answers) && Date.now() < since + 300_000) await sleep(100);
   const until = Date.now();
   await Promise.all(all.map((client) => client.stop()));
   return until;
