@@ -73,6 +73,20 @@ export interface Fault {
   readonly stopsAllControllers?: boolean;
 }
 
+/** What operators meet most. The tables begin with these. */
+export const COMMON = [
+  "a host with all roles and a server loses power",
+  "a controller loses power",
+  "the management cable of a controller is pulled",
+  "the management network of all controllers is gone for 4 s",
+  "ceph-osd is killed",
+  "the disk of a controller hangs",
+  "mariadbd is killed",
+  "rabbitmq-server is killed",
+  "haproxy is killed",
+  "all controllers lose power at once",
+];
+
 const FENCED = "fencing restarts the host";
 const EVACUATED = "its servers start on other hosts";
 export const MIGRATED = "its servers migrate to other hosts";

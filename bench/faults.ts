@@ -27,7 +27,7 @@ import {
   worstGap,
 } from "../test/support/lab";
 import { LONGEST_WAIT_SECONDS } from "./activities";
-import { type Action, type Fault, faults, MIGRATED, shell } from "./fault-list";
+import { type Action, COMMON, type Fault, faults, MIGRATED, shell } from "./fault-list";
 import { computeOnly, moveTo, spared } from "./placing";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 import { PACKAGE } from "../components/util/paths";
@@ -326,7 +326,7 @@ function summary({ name }: Fault, rounds: readonly Round[]): string[] {
   ];
 }
 
-/** In place of the fault's former row, so that a run of some faults keeps the others. The longest outage comes first. */
+/** In place of the fault's former row, so that a run of some faults keeps the others. After the common ones, the longest outage comes first. */
 function write({ cloud }: Lab, row: readonly string[]): void {
   const file = path.join(PACKAGE, "docs/faults.md");
   const document = fs.readFileSync(file, "utf8");
@@ -343,9 +343,10 @@ function write({ cloud }: Lab, row: readonly string[]): void {
     [...former.slice(2), [...row, "next", machine]].map((cells) => [cells[0], cells]),
   );
   const outage = (cells: readonly string[]): number => parseFloat(cells[1]!);
+  const rank = ([name]: readonly string[]): number => [...COMMON, name].indexOf(name);
   const faults = markdownTable(
     [...HEADS, "version", "machine"],
-    [...rows.values()].sort((a, b) => outage(b) - outage(a)),
+    [...rows.values()].sort((a, b) => rank(a) - rank(b) || outage(b) - outage(a)),
   );
   fs.writeFileSync(file, withSections(document, { [name]: faults }));
 }

@@ -122,6 +122,7 @@ export const INTERVAL_MS = 500;
 /** Sends a request twice a second, whether or not the last request has been answered. */
 class HttpClient {
   readonly samples: Sample[] = [];
+  private readonly asked: Promise<unknown>[] = [];
   private timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -130,12 +131,15 @@ class HttpClient {
   ) {}
 
   start(): void {
-    this.timer = setInterval(() => void this.ask().then((s) => this.samples.push(s)), INTERVAL_MS);
+    this.timer = setInterval(
+      () => this.asked.push(this.ask().then((sample) => this.samples.push(sample))),
+      INTERVAL_MS,
+    );
   }
 
   async stop(): Promise<void> {
     clearInterval(this.timer);
-    await sleep(this.timeout + 200);
+    await Promise.all(this.asked);
     this.samples.sort((a, b) => a.start - b.start);
   }
 
