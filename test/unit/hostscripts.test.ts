@@ -1024,3 +1024,19 @@ test("Galera's monitor waits for a member that loses the others after the monito
   t.is(monitor("non-Primary\nnon-Primary\nPrimary\n"), "Primary\n");
   t.is(monitor(`${"non-Primary\n".repeat(20)}Primary\n`), "non-Primary\n");
 });
+
+test("a promotion ends as soon as Galera asks for a restart, but not for what an earlier start logged", (t) => {
+  const r = room(t);
+  const line = "[ERROR] WSREP: Receiving IST failed, node restart required";
+  r.write("host/error.log", `${line}\n`);
+  const agent = `__OCF_ACTION=promote OCF_ERR_GENERIC=1 OCF_RESKEY_log=${r.at("host/error.log")}
+    ocf_exit_reason() { echo "$1"; }
+    ${readScript("mariadb/galera-monitor.sh")}
+    sleep 0; echo waits
+    echo "${line}" >>$OCF_RESKEY_log
+    sleep 0; echo still waits`;
+  t.like(
+    t.throws(() => execFileSync("sh", ["-c", agent], { encoding: "utf8" })),
+    { status: 1, stdout: "waits\nGalera could not catch up, and asks for a restart\n" },
+  );
+});
