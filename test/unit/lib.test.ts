@@ -296,6 +296,15 @@ serial(
   },
 );
 
+serial("fencing releases the locks of its host, and no others", async (t) => {
+  const r = storeHost(t);
+  r.write("store/openstack-ha-lock-hosts", `ceph on sto11 ${now() + 1000}\n`);
+  r.write("store/openstack-ha-lock-restart", `ceph on sto1 ${now() + 1000}\n`);
+  const script = "release_locks_of sto1 ceph:old free hosts restart\n";
+  t.deepEqual(said(await r.apply(on(r, "sto2", script))), fine("unchanged"));
+  t.deepEqual(fs.readdirSync(r.at("store")), ["openstack-ha-lock-hosts", "pools"]);
+});
+
 serial("a store without pools lends nothing, and nothing is asked of it", async (t) => {
   const r = storeHost(t);
   fs.rmSync(r.at("store/pools"));

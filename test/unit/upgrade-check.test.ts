@@ -1,3 +1,5 @@
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
 import { scriptFile } from "../../components/core/document";
 import { cinder } from "../../components/openstack/cinder/cinder";
@@ -68,4 +70,35 @@ test("a check that crashes stops the upgrade", async (t) => {
     await refusal(t, 255, `${table({ "Service UUIDs": "Failure" })}KeyError: x`),
     /got: KeyError/,
   );
+});
+
+/** PyMySQL's cursor, where each statement ends with the error that it names. */
+const CURSORS = `import types
+class Cursor:
+    connection = types.SimpleNamespace(DatabaseError=LookupError)
+    def execute(self, query, args=None):
+        if query != "DO 0":
+            raise LookupError(*args)
+        return 0
+`;
+
+test("a migration skips the changes of a schema that are there, and no other error", (t) => {
+  const host = room(t);
+  host.write("host/sitecustomize.py", scriptFile("release/resumable.py"));
+  fs.mkdirSync(host.at("host/pymysql"));
+  host.write("host/pymysql/cursors.py", CURSORS);
+  const goesOn = (statement: string, ...error: unknown[]): boolean => {
+    const call = `Cursor().execute(*${JSON.stringify([statement, error])})`;
+    const env = { ...process.env, PYTHONPATH: host.at("host") };
+    const script = `from pymysql.cursors import Cursor; ${call}`;
+    const { status, stderr } = spawnSync("python3", ["-Bc", script], { encoding: "utf8", env });
+    t.regex(stderr, status === 0 ? /^done before: / : /^LookupError/m);
+    return status === 0;
+  };
+  t.true(goesOn("\nCREATE TABLE t (id INT)", 1050, "exists"));
+  t.true(goesOn("ALTER TABLE t ADD COLUMN c INT", 1060, "Duplicate column name"));
+  t.true(goesOn("ALTER TABLE t ADD FOREIGN KEY", 1005, `Can't create table (errno: 121 "Dup")`));
+  t.false(goesOn("ALTER TABLE t ADD FOREIGN KEY", 1005, `Can't create table (errno: 150 "Bad")`));
+  t.false(goesOn("ALTER TABLE t ADD UNIQUE (c)", 1062, "Duplicate entry"));
+  t.false(goesOn("SELECT 1 FROM a, a", 1051, "Unknown table"));
 });
