@@ -269,8 +269,9 @@ async function gateway(lab: Lab, { floating }: Guest): Promise<string> {
   const path = `/v2.0/floatingips?floating_ip_address=${floating}`;
   const [address] = await api.get<{ router_id: string }[]>("network", path, "floatingips");
   const sbctl = "ovn-sbctl --no-leader-only --bare";
-  const ofRouter = `'external_ids:"neutron:router_name"="${address!.router_id}"'`;
-  const chassis = `${sbctl} --columns=chassis find port_binding type=chassisredirect ${ofRouter}`;
+  const ofRouter = `/v2.0/ports?device_id=${address!.router_id}&device_owner=network:router_gateway`;
+  const [port] = await api.get<{ id: string }[]>("network", ofRouter, "ports");
+  const chassis = `${sbctl} --columns=chassis find port_binding logical_port=cr-lrp-${port!.id}`;
   const [host] = hostsWith(lab.cloud, "controller");
   return (await shell(`${sbctl} --columns=hostname list chassis $(${chassis})`)(lab, host!)).trim();
 }
