@@ -26,7 +26,7 @@ const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
 const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
 
-export const neutron: Service = apiService({
+const api = apiService({
   name: "neutron",
   why: "stateless: its data is in the database and in OVN's",
   whenItDies: "the other controllers take over, and complete what it had begun",
@@ -126,6 +126,12 @@ export const neutron: Service = apiService({
     placement: { ...accountSection(cloud, "placement"), endpoint_type: "internal" },
   }),
 });
+
+export const neutron: Service = {
+  ...api,
+  // After a start, they sleep for up to 75 s before their first task.
+  watched: { "neutron-periodic-workers.service": { seconds: 90 } },
+};
 
 function ml2Conf(cloud: Cloud): IniSections {
   const physical = cloud.physicalNetworks;
