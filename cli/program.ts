@@ -273,6 +273,14 @@ command("monitoring", "print the address and login of the overview with graphs a
   "--export <folder>",
   "write files for your own Prometheus and Grafana instead",
 );
+command("usage", "sum up the processor, memory, volume and address hours of each project")
+  .option(
+    "--from <date>",
+    "the first day in UTC, or a time (default: the first day of the last day's month)",
+  )
+  .option("--to <date>", "the last day, which counts whole, or a time (default: now)")
+  .addOption(new Option("--csv", "print CSV").conflicts("json"))
+  .option(...JSON_);
 command("support", "write an archive of versions, status and logs, without secrets")
   .option("--output <file>", "(default: support-STACK-DATE.tar.gz)")
   .option("--hours <number>", "how far back the journals go", wholeNumber, 24);

@@ -20,7 +20,7 @@ const UNITS: Readonly<Record<string, readonly string[]>> = {
   backup: ["openstack-job-backup"],
   exporters: ["prometheus-node-exporter", "openstack-job-checks"],
   horizon: ["apache2"],
-  housekeeping: ["logrotate", "openstack-job-purge"],
+  housekeeping: ["logrotate", "openstack-job-metering", "openstack-job-purge"],
   "instance-ha": ["openstack-ha-instances"],
   logs: ["openstack-ha-logs"],
   "mariadb-exporter": ["prometheus-mysqld-exporter"],

@@ -15,7 +15,21 @@ export interface Operations {
   readonly backup?: Backup;
   /** Commands that remove old data, daily on one controller. */
   readonly purge?: readonly Purge[];
+  /** What `./cloud usage` sums up for each project. */
+  readonly usage?: readonly Measure[];
   readonly update?: Update;
+}
+
+export interface Measure {
+  /** The key in JSON, and in the records: never change it. */
+  readonly name: string;
+  /** The head of its column. */
+  readonly title: string;
+  /**
+   * A row for each resource that exists, or was deleted after `@since`: its id, its project's id, the amount that it holds now, and when it
+   * was created, last changed and deleted, in UTC. The last two may be NULL.
+   */
+  readonly query: string;
 }
 
 /** In a query, `CLOUD` stands for the label that selects this cloud's series. */

@@ -349,18 +349,25 @@ export async function nodeState(
   return node.includes('online="true"') ? "online" : "offline";
 }
 
+type Asked = Parameters<typeof onHost>[3];
+
 /** The first of these hosts that answers. */
 export async function askAny(
   hosts: readonly HostConfig[],
   role: HostConfig["roles"][number],
   stack: string,
   command: string,
-  options: Parameters<typeof onHost>[3] = { limitSeconds: 40 },
+  options: Asked | ((host: HostConfig) => Asked) = { limitSeconds: 40 },
 ): Promise<string> {
   const problems: string[] = [];
   for (const host of hosts.filter(({ roles }) => roles.includes(role))) {
     try {
-      return await onHost(stack, host, command, options);
+      return await onHost(
+        stack,
+        host,
+        command,
+        typeof options === "function" ? options(host) : options,
+      );
     } catch (error) {
       problems.push(`${host.name}: ${(error as Error).message}`);
     }

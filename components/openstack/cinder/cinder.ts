@@ -24,6 +24,7 @@ import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
 import type { Cloud, HostConfig } from "../../config";
 import { zonesOf } from "../../config/groups";
 import { unfinished } from "./unfinished";
+import { usage } from "./usage";
 
 export const CINDER_PORT = 8776;
 
@@ -64,6 +65,7 @@ const api = apiService({
   operations: {
     backup: { tables: ["cinder.snapshots", "cinder.volumes"] },
     purge: [{ account: "cinder", command: "cinder-manage db purge {days}" }],
+    usage,
   },
   tempest,
   packages: ["cinder-api", "cinder-scheduler", "cinder-volume", "python3-rbd"],

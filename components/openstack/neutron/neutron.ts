@@ -20,6 +20,7 @@ import { ovnOptions } from "../ovn/connections";
 import { ovnProbeMs } from "../ovn/ovn";
 import { neutronPolicy } from "./policy";
 import { tempest } from "./tempest";
+import { usage } from "./usage";
 
 export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
@@ -35,6 +36,7 @@ const api = apiService({
   operations: {
     backup: { tables: ["neutron.networks", "neutron.ports"] },
     notices: { script: "neutron/notices.sh" },
+    usage,
   },
   afterFencing: "neutron/fenced.sh",
   tempest,

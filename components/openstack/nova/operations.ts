@@ -1,4 +1,5 @@
 import { noticed, type Operations } from "../../core/operations";
+import { usage } from "./usage";
 
 export const operations: Operations = {
   notices: { script: "nova/notices.sh" },
@@ -13,6 +14,7 @@ export const operations: Operations = {
     },
     { account: "nova", fine: 3, command: "nova-manage db purge --all-cells --before {date}" },
   ],
+  usage,
   alerts: [
     {
       name: "ComputeHostDisabled",

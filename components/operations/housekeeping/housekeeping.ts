@@ -1,15 +1,24 @@
-import type { HostConfig } from "../../config";
+import type { Cloud, HostConfig } from "../../config";
+import { hasCompute } from "../../core/catalogue";
 import { noticeTasks } from "../../core/checks";
 import { type Check, scriptFile } from "../../core/document";
 import { jobFiles, jobFolder, timersOf } from "../../core/jobs";
 import type { Service, ServiceFiles, Target } from "../../core/service";
+import { METER, meteringJob, meterParams } from "./metering";
 import { rotationFiles } from "./rotation";
 
 const isController = ({ roles }: HostConfig): boolean => roles.includes("controller");
 
-const check: Check = (_, host) => ({
+const meters = (cloud: Cloud, host: HostConfig): boolean => isController(host) && hasCompute(cloud);
+
+const check: Check = (cloud, host) => ({
   params: {
-    timers: [...timersOf("usage", ...(isController(host) ? ["purge"] : [])), "logrotate.timer"],
+    timers: [
+      // The newest comes first: a host without that one has yet to get an `up`.
+      ...(meters(cloud, host) ? timersOf("metering") : []),
+      ...timersOf("usage", ...(isController(host) ? ["purge"] : [])),
+      "logrotate.timer",
+    ],
   },
   verify: "lib/verify-timers.sh",
 });
@@ -21,7 +30,7 @@ export const housekeeping: Service = {
   roles: ["controller", "compute", "network", "storage", "volume"],
   mode: "per host",
   manager: "systemd",
-  why: "rotates logs, and notes how full things are. The controller with the internal VIP purges the databases",
+  why: "rotates logs, and notes how full things are. The controller with the internal VIP records usage, and purges the databases",
   whenItDies: "the next run does the work",
   health: "its timers run",
   memoryMiB: 0,
@@ -36,6 +45,7 @@ export const housekeeping: Service = {
           ...rotationFiles(target),
           ...usageJob(target),
           ...(isController(target.host) && purgeJob(target)),
+          ...(meters(target.cloud, target.host) && meteringJob(target)),
         },
       }),
     },
@@ -71,8 +81,13 @@ function purgeJob(target: Target): ServiceFiles {
     work: {
       service: "housekeeping-job",
       stage: "purge",
-      scripts: ["lib/notices.sh", "housekeeping/purge.sh"],
-      params: { commands, days: cloud.housekeeping.keepDeletedDays, vip: cloud.vips.internal },
+      scripts: ["lib/notices.sh", METER, "housekeeping/purge.sh"],
+      params: {
+        ...meterParams(services),
+        commands,
+        days: cloud.housekeeping.keepDeletedDays,
+        vip: cloud.vips.internal,
+      },
       timeout: 4 * 3600,
     },
   });

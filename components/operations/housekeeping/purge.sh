@@ -2,6 +2,8 @@
 # housekeeping, daily: each service's own commands remove its old rows. One that fails doesn't stop the others.
 
 has_vip || exit 0
+# If this fails, no row goes.
+[[ -z $(param measures) ]] || meter
 days=$(param days)
 before=$(date --utc --date "-$days days" +%F)
 failed=
