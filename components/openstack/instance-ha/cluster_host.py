@@ -59,10 +59,10 @@ def main() -> None:
 
     _, path, name = sys.argv
     with open(path, encoding="utf-8") as file:
-        compute = openstack.connect(**json.load(file)["cloud"], api_timeout=60).compute
+        cloud = openstack.connect(**json.load(file)["cloud"], api_timeout=60)
 
     def is_evacuated() -> bool:
-        return any(each.disabled_reason == EVACUATING for each in compute.services(binary="nova-compute", host=name))
+        return any(each.disabled_reason == EVACUATING for each in cloud.compute.services(binary="nova-compute", host=name))
 
     while True:
         try:
