@@ -171,8 +171,12 @@ function cable(network: NetworkName, on: Victim, heals: string): Fault {
 /** Its BMC gets no address any more, or has it again. */
 const bmc =
   (change: "add" | "delete"): Action =>
-  (lab, { bmc }) =>
-    ip(lab, `address ${change} ${bmc!.address}/32 dev br-mgmt`);
+  async (lab, { bmc }) => {
+    await ip(lab, `address ${change} ${bmc!.address}/32 dev br-mgmt`);
+    // With its last address, the bridge has lost its route.
+    if (change === "add")
+      await ip(lab, `route replace ${lab.cloud.networks.management.cidr} dev br-mgmt`);
+  };
 
 const disk =
   (verb: string): Action =>
