@@ -104,13 +104,13 @@ const ip = ({ stack }: Lab, command: string): Promise<string> =>
  * To all processes of a daemon, but not to the servers of libvirt, which survive its end. Pacemaker runs MariaDB without a unit, and one
  * that was killed can't continue.
  */
-const signal = (daemon: string, name: string): Action =>
-  shell(
-    daemon === "mariadbd"
-      ? `pkill -${name} -x mariadbd${name === "CONT" ? " || true" : ""}`
-      : `case $(systemctl show --property KillMode --value ${daemon}) in process) whom=main ;; *) whom=all ;; esac
-         systemctl kill --kill-whom=$whom --signal=${name} ${daemon}`,
-  );
+const signalling = (daemon: string, name: string): string =>
+  daemon === "mariadbd"
+    ? `pkill -${name} -x mariadbd${name === "CONT" ? " || true" : ""}`
+    : `case $(systemctl show --property KillMode --value ${daemon}) in process) whom=main ;; *) whom=all ;; esac
+         systemctl kill --kill-whom=$whom --signal=${name} ${daemon}`;
+
+const signal = (daemon: string, name: string): Action => shell(signalling(daemon, name));
 
 const nameOf = (daemon: string): string => daemon.replace(/(@\*)?(\.service)?$/, "");
 
@@ -147,6 +147,24 @@ function hang(daemon: string, on = usedOn(daemon)): Fault {
     inject: signal(daemon, "STOP"),
     undo: signal(daemon, "CONT"),
     withNetworkClient: isOvn(daemon),
+  };
+}
+
+/** None of the benchmark's clients needs them, and the watchdog waits up to 90 s for each. So they share a row. */
+const IN_BACKGROUND =
+  /^(apache2|ceph-crash|cinder-(scheduler|volume)|libvirtd|neutron-(ovn|periodic)-.*|nova-(?!api\.).*|placement-api)\.service$/;
+
+function hangTogether(daemons: readonly string[]): Fault {
+  const send =
+    (name: string): Action =>
+    (lab, host) =>
+      shell(daemons.map((daemon) => signalling(daemon, name)).join("\n"))(lab, host);
+  return {
+    name: "all background daemons of a controller hang at once",
+    heals: "the watchdog",
+    on: "vip",
+    inject: send("STOP"),
+    undo: send("CONT"),
   };
 }
 
@@ -525,7 +543,9 @@ export async function faults(lab: Lab): Promise<Fault[]> {
     })),
     ...ofController
       .filter((daemon) => !["ovn-controller.service", "pacemaker.service"].includes(daemon))
+      .filter((daemon) => !IN_BACKGROUND.test(daemon))
       .map((daemon) => hang(daemon)),
+    hangTogether(ofController.filter((daemon) => IN_BACKGROUND.test(daemon))),
     ...(compute ? await daemons(lab, compute) : [])
       .filter((daemon) => !ofController.includes(daemon))
       .map((daemon) => hang(daemon, "compute")),
