@@ -17,14 +17,16 @@ const reported = async (flags = ""): Promise<Json | undefined> =>
 
 test.serial("usage has the hours of a scripted history, and the purge loses none", async (t) => {
   const admin = await site.admin();
-  const project = await admin.post<Thing>("identity", "/projects", "project", { name: NAME });
+  const project = await admin.post<Thing>("identity", "/projects", "project", {
+    project: { name: NAME },
+  });
   const [role] = await admin.get<Thing[]>("identity", "/roles?name=member", "roles");
   const grant = `/projects/${project.id}/users/${admin.userId}/roles/${role!.id}`;
   await admin.ask("PUT", "identity", grant);
   const api = await admin.inProject(project.id);
   const flavor = async (vcpus: number, ram: number): Promise<string> => {
     const body = { name: `usage-${project.id}-${vcpus}`, vcpus, ram, disk: 1 };
-    const { id } = await admin.post<Thing>("compute", "/flavors", "flavor", body);
+    const { id } = await admin.post<Thing>("compute", "/flavors", "flavor", { flavor: body });
     t.teardown(() => admin.remove("compute", `/flavors/${id}`));
     return id;
   };
@@ -59,12 +61,12 @@ test.serial("usage has the hours of a scripted history, and the purge loses none
     );
 
   const boot = { name: "usage", flavorRef: small, imageRef: image!.id, networks: "none" };
-  const server = `/servers/${(await api.post<Thing>("compute", "/servers", "server", boot)).id}`;
+  const server = `/servers/${(await api.post<Thing>("compute", "/servers", "server", { server: boot })).id}`;
   holds({ vcpuHours: 1, memoryGiBHours: 0.125 });
-  const volume = `/volumes/${(await api.post<Thing>("volumev3", "/volumes", "volume", { size: 1 })).id}`;
+  const volume = `/volumes/${(await api.post<Thing>("volumev3", "/volumes", "volume", { volume: { size: 1 } })).id}`;
   holds({ volumeGiBHours: 1 });
   const address = await api.post<Thing>("network", "/v2.0/floatingips", "floatingip", {
-    floating_network_id: external!.id,
+    floatingip: { floating_network_id: external!.id },
   });
   holds({ addressHours: 1 });
   const act = async (action: Json, status: string): Promise<void> => {
