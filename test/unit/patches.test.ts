@@ -18,7 +18,7 @@ const documented = read("docs/patches.md")
   }));
 
 /** patched.py doesn't check these. */
-const UNGUARDED = ["oslo.messaging", "sitecustomize"];
+const UNGUARDED = ["oslo.messaging", "resumable", "sitecustomize"];
 
 const guardedIn = (release: string) =>
   documented
