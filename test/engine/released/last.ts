@@ -56,6 +56,8 @@ const FIXED = [
   "pacemaker",
   // It detaches the volumes of deleted servers.
   "unfinished",
+  // It lets Neutron's periodic workers sleep longer.
+  "watchdog",
 ];
 
 const stepsOf = (...services: readonly string[]): string[] =>
@@ -80,7 +82,9 @@ export function fixedSteps(recording: string): string[] {
   const gateways = "ovn-chassis-start stdin";
   // Its check, new ports, and the power button on bare metal.
   const base = "base-configure stdin";
-  return [...stepsOf(...FIXED), ...removal, gateways, base, ...(FIXED_IN[recording] ?? [])]
+  // They query Ceph through its library, and restart nothing.
+  const ceph = ["ceph-bootstrap stdin", "ceph-verify stdin"];
+  return [...stepsOf(...FIXED), ...removal, gateways, base, ...ceph, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
