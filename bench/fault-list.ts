@@ -219,7 +219,14 @@ function link(lab: Lab, names: string[], cut: readonly string[], state: string):
   const nics = labHosts
     .filter(({ name }) => names.includes(name))
     .flatMap((host) => host.nics.filter(({ name }) => cut.includes(name)));
-  return Promise.all(nics.map(({ peer }) => ip(lab, `link set ${peer} ${state}`)));
+  return Promise.all(
+    nics.map(({ peer }) =>
+      ip(lab, `link set ${peer} ${state}`).catch((error: unknown) => {
+        // A host that is being fenced has no cable, and comes back with one.
+        if (state !== "up" || !String(error).includes("Cannot find device")) throw error;
+      }),
+    ),
+  );
 }
 
 /** What the watchdog looks after on a host, and runs there. */
