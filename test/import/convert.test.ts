@@ -19,6 +19,7 @@ for file in $(${overlays} | grep -o "/[^ ']*qcow2"); do
 done
 ${ending}
 `;
+  fs.writeFileSync(at("nbdkit"), "");
   fs.writeFileSync(at("virt-v2v-in-place"), script('cat "${!#}"', 1), { mode: 0o755 });
   fs.writeFileSync(
     at("virt-customize"),

@@ -14,7 +14,7 @@ const HOURS = 3 * 3600;
 test.before(() =>
   run(
     "apt-get",
-    "install -qq -y guestfs-tools linux-image-amd64 mmdebstrap dosfstools fdisk virt-v2v".split(
+    "install -qq -y guestfs-tools linux-image-amd64 mmdebstrap dosfstools mtools fdisk nbdkit virt-v2v".split(
       " ",
     ),
     1800,

@@ -20,7 +20,7 @@ const site = new Site("movedtest", {
     { name: "ctl", id: 11, roles: ["controller", "network"] },
     { name: "cmp1", id: 21, roles: ["compute"] },
     { name: "cmp2", id: 22, roles: ["compute", "volume"] },
-    { name: "vol", id: 31, roles: ["volume"] },
+    { name: "vol", id: 23, roles: ["volume"] },
   ],
   ceph: { enabled: false },
   volumeBackends: [{ name: "lvm", driver: "stand_in.lvm.Driver" }],

@@ -24,7 +24,8 @@ const KVM = "/dev/kvm";
 const BOUND = ["setpriv", "--pdeathsig=TERM"];
 
 export function needConverters({ adjust, convert }: Server): void {
-  if (convert) need("virt-v2v-in-place");
+  // Debian 12's virt-v2v needs nbdkit, but doesn't depend on it.
+  if (convert) need("virt-v2v-in-place", "nbdkit");
   if (adjust) need("virt-customize");
   if (adjust || convert) need("qemu-nbd", "setpriv");
 }
@@ -125,6 +126,10 @@ export async function convert(
       /^(PATH$|LIBGUESTFS_|VIRTIO_WIN$|VIRT_TOOLS_)/.test(name),
     );
     const env = {
+      // A virtual machine without these flags can have a /dev/kvm on which the converter's kernel never starts.
+      ...(!/\b(?:svm|vmx)\b/.test(fs.readFileSync("/proc/cpuinfo", "utf8")) && {
+        LIBGUESTFS_BACKEND_SETTINGS: "force_tcg",
+      }),
       ...Object.fromEntries(passed),
       HOME: folder,
       LIBGUESTFS_BACKEND: "direct",

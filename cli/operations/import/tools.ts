@@ -23,13 +23,14 @@ export const digest = (...parts: readonly unknown[]): string =>
 
 /** Debian's, by program. */
 const PACKAGES = {
+  nbdkit: "nbdkit",
   prlimit: "util-linux",
   python3: "python3",
   "qemu-img": "qemu-utils",
   "qemu-nbd": "qemu-utils",
   setpriv: "util-linux",
   "virt-customize": "guestfs-tools",
-  "virt-v2v-in-place": "virt-v2v",
+  "virt-v2v-in-place": "virt-v2v nbdkit",
 } as const;
 
 export const isInstalled = (program: string): boolean =>
