@@ -83,6 +83,15 @@ RELIES_ON = {
         ],
         "neutron/plugins/ml2/drivers/ovn/mech_driver/mech_driver.py": ["ovn_hash_ring_db.add_node(context, self.hash_ring_group,"],
     },
+    "neutron_vlans": {
+        "neutron/plugins/ml2/drivers/type_vlan.py": [
+            "class VlanTypeDriver(",
+            "def allocate_tenant_segment(self, context, filters=None)",
+            "def reserve_provider_segment(self, context, segment, filters=None)",
+            "raise exc.NoNetworkAvailable()",
+        ],
+        "neutron/plugins/ml2/managers.py": ["driver.obj.allocate_tenant_segment(context, filters)"],
+    },
     "metadata-agent": {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],
         "neutron/agent/metadata/driver_base.py": ["self.HEADER_CONFIG_TEMPLATE"],

@@ -78,7 +78,12 @@ for (const release of RELEASES) {
   });
 
   test.serial(`the units of ${release} check the patches of docs/patches.md (slow)`, async (t) => {
-    const plan = await planOf({ ...development.options, release, security: { tls: "required" } });
+    const plan = await planOf({
+      ...development.options,
+      release,
+      security: { tls: "required" },
+      physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
+    });
     const checked = stepsOf(plan)
       .flatMap(({ stdin }) => [...stdin.matchAll(/ExecStartPre=\S+patched\.py \S+ ([\w -]+)/g)])
       .flatMap(([, names]) => names!.split(" "));

@@ -27,6 +27,9 @@ const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
 const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
 
+const hasTenantVlans = ({ physicalNetworks }: Cloud): boolean =>
+  physicalNetworks.some(({ tenantVlans }) => tenantVlans);
+
 const api = apiService({
   name: "neutron",
   why: "stateless: its data is in the database and in OVN's",
@@ -57,7 +60,7 @@ const api = apiService({
           hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
           "neutron.plugins.ml2.plugin",
         ],
-        patches: [{ name: "neutron_ring" }],
+        patches: [{ name: "neutron_ring" }, { name: "neutron_vlans", when: hasTenantVlans }],
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,
@@ -145,9 +148,7 @@ function ml2Conf(cloud: Cloud): IniSections {
       // Neutron subtracts the tunnel's headers.
       path_mtu: cloud.networks.tunnel.mtu,
       physical_network_mtus: physical.map(({ mtu, name }) => `${name}:${mtu}`).join(),
-      tenant_network_types: physical.some(({ tenantVlans }) => tenantVlans)
-        ? "vlan,geneve"
-        : "geneve",
+      tenant_network_types: hasTenantVlans(cloud) ? "vlan,geneve" : "geneve",
       type_drivers: "local,flat,vlan,geneve",
     },
     ml2_type_flat: { flat_networks: physical.map(({ name }) => name).join() },
