@@ -17,7 +17,7 @@ export function receiverSecret({ name, type, url, user }: Receiver): string | un
   return (type === "email" ? user : type === "pagerduty" || !url) ? `alert-${name}` : undefined;
 }
 
-const CEPH_KEYS: readonly string[] = [
+export const CEPH_KEYS: readonly string[] = [
   "ceph-cinder",
   "ceph-cinder-backup",
   "ceph-glance",

@@ -27,7 +27,7 @@ import { checkConnections } from "./connections";
 import { mustSurviveLoss } from "./availability";
 import { checkGroups } from "./groups";
 import { checkProviders } from "./providers";
-import { flawOf, givenSecrets } from "./given-secrets";
+import { CEPH_KEYS, flawOf, givenSecrets } from "./given-secrets";
 import { checkBackends } from "./backends";
 import { checkLogin } from "./login";
 import { checkVolumeBackups } from "./volume-backups";
@@ -393,8 +393,9 @@ function checkSecrets({ catalogue, settings, marks, allHosts }: Candidate, repor
 
   const holders = new Map<string, string>();
   for (const [name, value] of Object.entries(secrets).sort(([a], [b]) => (a < b ? -1 : 1))) {
+    const isOfExistingCeph = settings.ceph?.external && CEPH_KEYS.includes(name);
     // It may be set before the option that needs it.
-    if (given.includes(name) || findSecret(catalogue, name, hostNames)?.given) {
+    if (given.includes(name) || isOfExistingCeph || findSecret(catalogue, name, hostNames)?.given) {
       const flaw = flawOf(name, value);
       if (flaw) report(`secrets.${name}`, ...flaw);
       continue;

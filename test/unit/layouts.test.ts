@@ -261,7 +261,7 @@ test("Nova's own user in an existing Ceph has the servers' disks, and Cinder's t
   for (const host of ["ctl1", "cmp1"]) {
     const text = textOn(cloud, host);
     const [, uuid] = /rbd_secret_uuid = (\S+)\nrbd_user = vms\n/.exec(text)!;
-    t.regex(text, new RegExp(`"nova_secret":"${uuid!}"`));
+    t.regex(text, new RegExp(`"ceph-nova ${uuid!}"`));
     t.regex(text, /--id vms --pool vms ls/);
     t.regex(text, /\[client\.vms\]\nkey = \$\{secret:ceph-nova\}/);
   }

@@ -223,26 +223,20 @@ export const novaCompute: Service = {
 
 function start(target: Target): StepContent {
   const { cloud, host } = target;
-  const hasOwnUser = ownerOfDisks(cloud) === "nova";
+  const keys = [
+    ...(cloud.ceph.enabled ? ["ceph-cinder"] : []),
+    ...(ownerOfDisks(cloud) === "nova" ? ["ceph-nova"] : []),
+  ];
   return {
     ...withParams(check(cloud, host), {
-      ...(hasOwnUser && { nova_secret: uuidFor(cloud, "ceph-nova") }),
       files: Object.keys(novaComputeFiles(target)).filter(
         (file) => !WITHOUT_RESTART.includes(file),
       ),
       reason: DRAINED,
-      secret: cloud.ceph.enabled ? uuidFor(cloud, "ceph-cinder") : "",
+      keys: keys.map((name) => `${name} ${uuidFor(cloud, name)}`),
     }),
-    secrets: [
-      ...(cloud.ceph.enabled ? ["ceph-cinder"] : []),
-      ...(hasOwnUser ? ["ceph-nova"] : []),
-      accountOf(cloud, host),
-    ],
-    script: [
-      ...(hasOwnUser ? ["nova-compute/own-key.sh"] : []),
-      "nova-compute/start.sh",
-      ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : []),
-    ],
+    secrets: [...keys, accountOf(cloud, host)],
+    script: ["nova-compute/start.sh", ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : [])],
   };
 }
 

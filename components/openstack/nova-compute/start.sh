@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# nova-compute, start: libvirt has the key to the volumes in Ceph, and nova-compute runs with its newest configuration.
+# nova-compute, start: libvirt has its keys to Ceph, and nova-compute runs with its newest configuration.
 
 mapfile -t files < <(param files)
 mapfile -t units < <(param units)
@@ -12,15 +12,18 @@ units_running "${libvirt[*]}" "${libvirt_files[@]}"
 # Never restarted: a stop of the first shuts down every server on this host, and of the second ends their console logs.
 units_up 'libvirt-guests.service virtlogd.socket'
 
-uuid=$(param secret)
-key_known() { [[ $(virsh --quiet secret-get-value "$uuid" 2>/dev/null) == "$(secret ceph-cinder)" ]]; }
+key_known() { [[ $(virsh --quiet secret-get-value "$uuid" 2>/dev/null) == "$(secret "$key")" ]]; }
 set_key() {
-  printf '<secret ephemeral="no" private="no"><uuid>%s</uuid><usage type="ceph"><name>client.cinder</name></usage></secret>\n' "$uuid" >"$STEP_DIR/secret.xml"
+  printf '<secret ephemeral="no" private="no"><uuid>%s</uuid><usage type="ceph"><name>client.%s</name></usage></secret>\n' "$uuid" "${key#ceph-}" >"$STEP_DIR/secret.xml"
   virsh --quiet secret-define "$STEP_DIR/secret.xml"
   # By a file: an argument would show in the process list.
-  virsh --quiet secret-set-value "$uuid" --file "$(secret_file ceph-cinder)"
+  virsh --quiet secret-set-value "$uuid" --file "$(secret_file "$key")"
 }
-[[ -z $uuid ]] || key_known || change "libvirt's key to Ceph" set_key
+mapfile -t keys < <(param keys)
+for each in "${keys[@]}"; do
+  read -r key uuid <<<"$each"
+  key_known || change "libvirt's key $key" set_key
+done
 
 # Nova knows a reinstalled host by its former identity, and nova-compute does not start with another one.
 identity=/var/lib/nova/compute_id
