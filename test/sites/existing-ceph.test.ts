@@ -152,13 +152,11 @@ test.serial("a backup goes to a pool of that cluster, and restores a volume", as
   const { id } = await api.post<Thing>("volumev3", "/backups", "backup", {
     backup: { volume_id: volume },
   });
-  await eventually(
-    "the backup",
-    300,
-    async () =>
-      (await api.get<Json>("volumev3", `/backups/${id}`, "backup")).status === "available" ||
-      undefined,
-  );
+  const ended = await eventually("the end of the backup", 300, async () => {
+    const found = await api.get<Json>("volumev3", `/backups/${id}`, "backup");
+    return found.status === "creating" ? undefined : found;
+  });
+  t.like(ended, { status: "available", fail_reason: null });
   t.regex(await ceph("rbd ls os.backups"), new RegExp(volume));
   const copy = await guests.volume("restored");
   await api.ask("POST", "volumev3", `/backups/${id}/restore`, { restore: { volume_id: copy } });

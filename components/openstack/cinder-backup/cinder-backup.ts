@@ -18,6 +18,13 @@ const CONF = "/etc/cinder/backup.conf";
 const FILES = [CINDER_CONF, CONF, dropInPath(NAME), keyringPath(NAME)];
 const command = (cloud: Cloud): string => daemonCommand(cloud, "cinder", NAME, [CINDER_CONF, CONF]);
 
+/** The scheduler refuses backups until it has heard of the service. By default, that takes up to two minutes after a start. */
+const ANNOUNCES_ITSELF = {
+  backup_driver_stats_polling_interval: 10,
+  periodic_fuzzy_delay: 0,
+  periodic_interval: 2,
+};
+
 const check: Check = () => ({
   params: { units: [`${NAME}.service`] },
   verify: `${NAME}/verify.sh`,
@@ -74,7 +81,7 @@ export const cinderBackup: Service = {
         files: {
           ...(hasBackupUser(cloud) && keyOf(backupsInCeph(cloud)!.user, "cinder", NAME)),
           [CONF]: {
-            content: { DEFAULT: driverOptions(cloud) },
+            content: { DEFAULT: { ...driverOptions(cloud), ...ANNOUNCES_ITSELF } },
             mode: "0640",
             group: "cinder",
             options: { namespaces: ["cinder"] },
