@@ -6,11 +6,7 @@
 import type {} from "./services";
 
 export { z } from "zod";
-export type { Cloud, HostConfig, Role } from "./config";
 export { flag, integer, text } from "./config/primitives";
-export { defineExtension, defineOptions, type Extension, script } from "./core/extension";
-export { hostStep, type HostStepArgs } from "./core/host-step";
+export { defineExtension, defineOptions, type Extension } from "./core/extension";
 export type { SiteRule as Rule } from "./core/rule";
-export { encrypted, inClear, tcp, udp } from "./core/service";
 export * from "./openstack/toolkit";
-export { lines } from "./util/render";

@@ -47,11 +47,12 @@ import { nova } from "./openstack/nova/nova";
 import { options as novaOptions } from "./openstack/nova/options";
 import { objectStorage } from "./openstack/object-storage/object-storage";
 import { options as objectStorageOptions } from "./openstack/object-storage/options";
+import { amphora } from "./openstack/octavia/amphora/amphora";
 import { octavia } from "./openstack/octavia/octavia";
 import { options as octaviaOptions } from "./openstack/octavia/options";
 import { openid } from "./openstack/openid/openid";
 import { options as openidOptions } from "./openstack/openid/options";
-import { ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
+import { controllerChassis, ovnChassis } from "./openstack/ovn-chassis/ovn-chassis";
 import { ovn } from "./openstack/ovn/ovn";
 import { options as placementOptions } from "./openstack/placement/options";
 import { placement } from "./openstack/placement/placement";
@@ -109,6 +110,7 @@ const ALL = {
   nova,
   ovn,
   "ovn-chassis": ovnChassis,
+  "controller-chassis": controllerChassis,
   neutron,
   cinder,
   "cinder-backends": cinderBackends,
@@ -118,6 +120,7 @@ const ALL = {
   "cinder-backup": cinderBackup,
   "object-storage": objectStorage,
   octavia,
+  amphora,
   bind,
   designate,
   manila,

@@ -37,7 +37,7 @@ export function protectionTables(
           .join("<br>"),
         same[0]!.public
           ? "everybody"
-          : peers === "tunnel"
+          : same[0]!.only ? `all on the interface ${same[0]!.only.interface}` : peers === "tunnel"
             ? "tunnel endpoints"
             : from === "all"
               ? `the hosts' networks${peers ? ", operators" : ""}`

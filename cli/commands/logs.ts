@@ -10,6 +10,8 @@ import { run as ssh } from "./ssh";
 
 /** Folders in /var/log, and beginnings of units, that have another name than their service. */
 const FOLDERS: Readonly<Record<string, string>> = {
+  amphora: "octavia",
+  "controller-chassis": "ovn",
   horizon: "apache2",
   mariadb: "mysql",
   "neutron-metadata": "neutron",
@@ -17,7 +19,9 @@ const FOLDERS: Readonly<Record<string, string>> = {
   "ovn-chassis": "ovn",
 };
 const UNITS: Readonly<Record<string, readonly string[]>> = {
+  amphora: ["octavia-worker", "octavia-health-manager", "openstack-ha-amphora"],
   backup: ["openstack-job-backup"],
+  "controller-chassis": ["ovn-controller"],
   exporters: ["prometheus-node-exporter", "openstack-job-checks"],
   horizon: ["apache2"],
   housekeeping: ["logrotate", "openstack-job-metering", "openstack-job-purge"],

@@ -49,7 +49,9 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
       const services = running.map((each) => [each.name, ...packagesOf(each)].join(" "));
       const lines = await ask(host, "updates/survey.sh", {
         patched: scriptFile("lib/patched.py"),
-        patched_packages: hasEnvironment(cloud) ? [] : ["python3-neutron", "python3-nova"],
+        patched_packages: hasEnvironment(cloud)
+          ? []
+          : ["python3-neutron", "python3-nova", "python3-octavia"],
         services,
       });
       return { host, lines, update: hostUpdate(running, lines) };

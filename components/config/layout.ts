@@ -68,17 +68,22 @@ export function hasExternal({ physicalNetworks }: Pick<Cloud, "physicalNetworks"
 /** What decides which ports a host needs. */
 export interface Shape extends Pick<Cloud, "layout" | "physicalNetworks"> {
   readonly hosts: readonly { readonly roles: readonly Role[] }[];
+  readonly octavia?: Pick<Cloud["octavia"], "amphora"> | undefined;
 }
+
+export const hasTunnelsOnControllers = ({ octavia }: Pick<Shape, "octavia">): boolean =>
+  octavia?.amphora === true;
 
 /** Undefined where one of these options has a mistake. */
 export function shapeOf(
-  { networks, neutron, physicalNetworks, vips }: Partial<Omit<Settings, "hosts">>,
+  { networks, neutron, octavia, physicalNetworks, vips }: Partial<Omit<Settings, "hosts">>,
   hosts: Shape["hosts"],
 ): Shape | undefined {
   if (!networks || !neutron || !physicalNetworks) return undefined;
   return {
     hosts,
     layout: layoutOf(networks, vips?.public),
+    octavia,
     physicalNetworks: physicalNetworksOf({ networks, neutron, physicalNetworks }),
   };
 }
@@ -115,6 +120,8 @@ export function portsNeeded(shape: Shape, roles: readonly Role[]): readonly Port
     .flatMap((role) => PURPOSES[role])
     .filter((purpose) => purpose !== "storage" || hasCompute(shape.hosts))
     .map((purpose) => shape.layout[purpose]);
+  if (roles.includes("controller") && hasTunnelsOnControllers(shape))
+    needed.push(shape.layout.tunnel);
   if (hasExternal({ physicalNetworks: physicalNetworksOn(shape, roles) })) needed.push("provider");
   return portNames.filter((port) => needed.includes(port));
 }

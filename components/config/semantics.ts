@@ -1,4 +1,5 @@
 import { checkAddresses, checkNetworks } from "./addresses";
+import { checkAmphora } from "./amphora";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
 import { checkSite } from "./extensions";
@@ -55,6 +56,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkPlacement(candidate, report);
   checkBackends(candidate, report, warn);
   checkVolumeBackups(candidate, report, warn);
+  checkAmphora(candidate, report, warn);
   checkNames("content.flavors", candidate.settings.content?.flavors ?? [], "flavor", report);
   checkImages(candidate, report);
   checkGroups(candidate, report, warn);

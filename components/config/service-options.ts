@@ -65,6 +65,8 @@ export interface SecretEntry {
   readonly early?: true;
   /** The family whose public halves these are; they have its versions. */
   readonly of?: string;
+  /** Of a certificate: the secret of its CA. Without it, it is a CA's own. */
+  readonly signedBy?: string;
   /** It is another form of this secret, and has its versions. */
   readonly formOf?: string;
 }

@@ -1,4 +1,4 @@
-import type { HostConfig, Role } from "../config";
+import type { HostConfig } from "../config";
 import { once } from "../util/once";
 import type { Service } from "./service";
 import { isLeaving } from "../config/storage";
@@ -8,24 +8,29 @@ import { isLeaving } from "../config/storage";
 /** Roles and state of a host; the state's default is active. */
 export type Carrier = Pick<HostConfig, "roles"> & Partial<Pick<HostConfig, "state">>;
 
+type Placement = Pick<Service, "exceptRoles" | "roles" | "stoppedByDrain">;
+
 /** The hosts that run a service. */
 export function hostsRunning<H extends Carrier>(
   { hosts }: { readonly hosts: readonly H[] },
-  { stoppedByDrain, roles }: Pick<Service, "stoppedByDrain" | "roles">,
+  { exceptRoles, roles, stoppedByDrain }: Placement,
 ): readonly H[] {
-  return hostsRunningAmong(hosts, String(stoppedByDrain === true), ...roles) as readonly H[];
+  const placement = JSON.stringify({ exceptRoles, roles, stoppedByDrain });
+  return hostsRunningAmong(hosts, placement) as readonly H[];
 }
 
-const hostsRunningAmong = once(
-  (hosts: readonly Carrier[], stoppedByDrain: string, ...roles: string[]) =>
-    hosts.filter((host) =>
-      runsOn(host, { stoppedByDrain: stoppedByDrain === "true", roles: roles as Role[] }),
-    ),
-);
+const hostsRunningAmong = once((hosts: readonly Carrier[], json: string) => {
+  const placement = JSON.parse(json) as Placement;
+  return hosts.filter((host) => runsOn(host, placement));
+});
 
 export function runsOn(
   host: Carrier,
-  { stoppedByDrain, roles }: Pick<Service, "stoppedByDrain" | "roles">,
+  { exceptRoles = [], roles, stoppedByDrain }: Placement,
 ): boolean {
-  return host.roles.some((role) => roles.includes(role)) && !(stoppedByDrain && isLeaving(host));
+  return (
+    host.roles.some((role) => roles.includes(role)) &&
+    !host.roles.some((role) => exceptRoles.includes(role)) &&
+    !(stoppedByDrain && isLeaving(host))
+  );
 }

@@ -90,6 +90,8 @@ export interface Port {
   readonly public?: true;
   /** False if no daemon of the host listens there. */
   readonly listens?: false;
+  /** It is open on this interface alone, to everybody there. They reach nothing else, and may only answer from these TCP ports. */
+  readonly only?: { readonly interface: string; readonly answers: readonly number[] };
 }
 
 export const tcp = (port: number, purpose: string, protection: Protection): Port => ({
@@ -108,7 +110,7 @@ export const udp = (port: number, purpose: string, protection: Protection): Port
 /** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/order.md show it. */
 export interface Impact {
   /** The step that does it. Default start. */
-  readonly stage?: "configure" | "bootstrap";
+  readonly stage?: "configure" | "bootstrap" | "verify";
   /** Paths of the files, whichever service writes them; a last `*` stands for any rest. */
   readonly files: readonly string[];
   /** Beginning of lines whose change restarts nothing. */
@@ -191,6 +193,16 @@ export interface InCeph {
   readonly capabilities: Readonly<Record<string, string>>;
 }
 
+/** A private image in Glance, of Debian's packages. Its servers get their settings from cloud-init. */
+export interface ServiceImage {
+  readonly tag: string;
+  /** Another number builds it again, from the packages of that day. */
+  readonly version: number;
+  readonly packages: readonly string[];
+  /** By path: a text, a symbolic link, or null for a file of a package that has to go. */
+  readonly files: Readonly<Record<string, string | { readonly link: string } | null>>;
+}
+
 export type StepName = `${string}.${Stage}`;
 
 /** One stage of a service: a step on each of its hosts. */
@@ -206,6 +218,8 @@ export interface StagePlan {
   readonly afterCloud?: true;
   /** It waits until the release's environment is on its host. */
   readonly afterCopy?: true;
+  /** It waits until the service's `image` is in Glance. */
+  readonly afterImage?: true;
   /** Other services' steps that write files it reads: it runs again when they change. */
   readonly reads?: readonly StepName[];
   /** Hosts whose step waits for this step on the others. */
@@ -223,6 +237,8 @@ export interface Service {
   readonly module?: string;
   /** It runs on hosts with any of these roles. */
   readonly roles: readonly Role[];
+  /** But not on those that also have one of these. */
+  readonly exceptRoles?: readonly Role[];
   /** A drained host doesn't run it. */
   readonly stoppedByDrain?: boolean;
   /** Only in a cloud with compute hosts. Controllers alone are an identity service, and a valid cloud. */
@@ -261,6 +277,7 @@ export interface Service {
   /** It runs OpenStack's code from Debian's packages, whatever the cloud's release. So it takes no part in an upgrade. */
   readonly fromDebian?: true;
   readonly inCeph?: InCeph;
+  readonly image?: (cloud: Cloud) => ServiceImage;
   /** Why its account in Keystone has the role admin. Default: it has only the role service. */
   readonly needsAdmin?: string | undefined;
   /** Pacemaker runs the unit of its name on one controller. */
@@ -268,7 +285,7 @@ export interface Service {
   /** Lines of Python for the dashboard's settings. */
   readonly dashboard?: readonly string[];
   /** Lines for the dashboard's Apache, outside of its virtual host. */
-  readonly dashboardApache?: (staticFolder: string) => readonly string[];
+  readonly dashboardApache?: (staticFolder: string, cloud: Cloud) => readonly string[];
   readonly packages: readonly string[];
   /** Units that Debian enables when it installs the packages; here they start once they are configured. */
   readonly units?: readonly string[];

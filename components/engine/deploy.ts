@@ -19,6 +19,7 @@ import { SharedTexts } from "../hosts/shared-texts";
 import { Content } from "../openstack/content";
 import { ProviderNetworks } from "../openstack/neutron/provider-networks";
 import { Registration } from "../openstack/registration";
+import { serviceImage } from "../openstack/service-image";
 import { copyEnvironment } from "../release/copy";
 import { nextHistory } from "../release/history";
 import { claimsOf } from "../secrets/versions";
@@ -80,6 +81,7 @@ export class Deployment {
   private readonly commands = new Map<string, Step>();
   private readonly unfinished = new Set<string>();
   private readonly runners = new Map<string, pulumi.Resource>();
+  private readonly images = new Map<string, pulumi.Resource>();
   private readonly stores = new Map<string, pulumi.Resource>();
   private readonly secretsOfRoles = new Map<string, Sent>();
   private registered: Registration | undefined;
@@ -119,9 +121,9 @@ export class Deployment {
     const commands = this.commandsOf(order.steps);
     const registration = this.registration();
     const whole = hasCompute(cloud);
-    const started = purposes.content.flatMap((name) => order.onAll(`${name}.start`));
-    const content =
-      whole && cloud.content.enabled ? new Content(context, this.commandsOf(started)) : undefined;
+    const content = whole && cloud.content.enabled ? new Content(context, this.apis()) : undefined;
+    // Also those that no step waits for.
+    const images = servicesIn(cloud).flatMap((entry) => (entry.image ? this.image(entry) : []));
     const providers =
       whole && (cloud.providerNetworks.length > 0 || cloud.neutron.ipv6Pool)
         ? new ProviderNetworks(context, this.commandsOf(order.onAll(`${purposes.networks}.start`)))
@@ -147,6 +149,7 @@ export class Deployment {
       last: [
         ...this.commandsOf(order.ends()),
         registration,
+        ...images,
         ...[content, providers].filter((each) => each !== undefined),
       ],
     };
@@ -208,6 +211,7 @@ export class Deployment {
   private before(host: Host, awaited: readonly Awaited[]): pulumi.Resource[] {
     const resources = awaited.flatMap((each) => {
       if ("registered" in each) return this.registration().of(each.registered);
+      if ("imageOf" in each) return this.image(each.imageOf);
       if (!("copied" in each)) return this.command(commandName(each));
       return copyEnvironment(this.context.cloud, each.copied, {
         parent: this.serving("environment"),
@@ -227,6 +231,19 @@ export class Deployment {
       this.commandsOf(order.onAll(`${identity}.verify`))[0]!.answers,
     );
     return this.registered;
+  }
+
+  private image(entry: Service): pulumi.Resource {
+    return remember(this.images, entry.name, () =>
+      serviceImage(this.context, entry, this.component(entry), this.apis()),
+    );
+  }
+
+  /** After these, the cloud takes images, flavors and networks. */
+  private apis(): Step[] {
+    return this.commandsOf(
+      this.purposes.content.flatMap((name) => this.order.onAll(`${name}.start`)),
+    );
   }
 
   private component(entry: Service): ServiceComponent {

@@ -41,7 +41,9 @@ export type Awaited =
   /** This service's account and endpoints in Keystone. */
   | { readonly registered: string }
   /** The release's environment on this host. */
-  | { readonly copied: Host };
+  | { readonly copied: Host }
+  /** This service's image in Glance. */
+  | { readonly imageOf: Service };
 
 /**
  * The steps of all services, and what each waits for. A step is planned when something first asks for it, after all that it waits for.
@@ -155,6 +157,7 @@ export class Order {
         ...(stage === "start" ? this.needs(entry, host) : []),
         ...(plan.afterCloud ? this.started(host) : []),
         ...(plan.afterCopy ? [{ copied: host }] : []),
+        ...(plan.afterImage && entry.image ? [{ imageOf: entry }] : []),
         ...this.moves.before(entry, stage, host),
         ...halt,
         ...others,
@@ -215,6 +218,8 @@ function bundleOf(entry: Service, stage: Stage, { roles }: Host): BundleKind | u
     return undefined;
   // Other hosts wait for the steps of a move, in the middle of this host's own.
   if (!stages.includes(stage)) return undefined;
+  // It waits for the bundles of all hosts.
+  if (planOf(entry, stage).afterAll?.includes(stepName(entry, "start"))) return undefined;
   if (entry.layer === "site") return "site";
   const waits = stages
     .slice(1, stages.indexOf(stage) + 1)

@@ -37,6 +37,7 @@ export function firewallFiles(target: Target): ServiceFiles {
         "        fib daddr type local fib daddr . iif type != local drop",
         "    }",
         ...outsideNetworks(target).flatMap((network) => outsideChains(target, network)),
+        ...lonePorts(target).flatMap(loneChains),
         ...peersChain(target),
         "}",
         `include "${MORE_RULES}/*.nft"`,
@@ -93,6 +94,30 @@ function outsideChains(target: Target, network: NetworkName): string[] {
   ];
 }
 
+function lonePorts({ host: { roles }, services }: Target): Port[] {
+  return services
+    .flatMap((each) => (runsOn({ roles }, each) ? each.ports : []))
+    .filter(({ only }) => only);
+}
+
+/** An interface that leads to strangers, who reach one port. */
+function loneChains(port: Port): string[] {
+  const { answers, interface: nic } = port.only!;
+  const [name, open] = [nic.replace(/\W/g, "_"), `${port.protocol} dport ${port.port}`];
+  return [
+    ...chain(`only_${name}`, "input", [
+      `iifname != "${nic}" ${open} drop`,
+      `iifname != "${nic}" accept`,
+      `${open} accept`,
+      ...(answers.length > 0
+        ? [`tcp sport ${set(answers)} tcp flags & (syn | ack) != syn accept`]
+        : []),
+      "drop",
+    ]),
+    ...chain(`forward_${name}`, "forward", [`iifname "${nic}" drop`, `oifname "${nic}" drop`]),
+  ];
+}
+
 /** A rule for each IP version among these senders. */
 function from(ranges: readonly string[], rule: string): string[] {
   // The VIPs have only IPv4, and nft refuses a rule with both.
@@ -129,7 +154,7 @@ function peersChain(target: Target): string[] {
     ...metrics,
     ...openPorts(
       cloud,
-      own.flatMap((each) => each.ports),
+      own.flatMap((each) => each.ports).filter(({ only }) => !only),
     ),
     ...movedPorts(cloud, own),
     { ...tcp(host.ssh.port, "SSH", encrypted("SSH, a key")), peers: "operators", from: "all" },

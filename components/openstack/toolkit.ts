@@ -6,15 +6,32 @@ import { findService } from "../core/catalogue";
 import { callback } from "../core/extension";
 import type { Service } from "../core/service";
 import { vipUrl } from "../core/url";
+import { sandbox, trusting } from "../security/sandbox";
 import { apiService as anyApiService, type ApiServiceArgs as AllArgs } from "./api";
+import { daemonUnit } from "./oslo";
 
-/** What an OpenStack service is made of. `openstack-ha/extend` exports all of it, and Barbican uses nothing else. */
+/** What an OpenStack service is made of. `openstack-ha/extend` exports all of it. Barbican and the amphorae use nothing else. */
 
 export { volumeTypes } from "../config/backends";
-export type { Service } from "../core/service";
+export type { Cloud, HostConfig, Role } from "../config";
+export { scriptFile } from "../core/document";
+export { script } from "../core/extension";
+export { hostStep, type HostStepArgs } from "../core/host-step";
+export { noticed } from "../core/operations";
+export {
+  encrypted,
+  inClear,
+  type Service,
+  type ServiceFiles,
+  type ServiceImage,
+  tcp,
+  udp,
+} from "../core/service";
 export type { Tempest } from "../core/tempest";
-export { others as secretsOfOtherSeed } from "../secrets/versions";
-export { secret } from "../util/render";
+export { checksPatches, programPath, pythonProgram } from "../release/environment";
+export { others as secretsOfOtherSeed, versionOf as secretVersion } from "../secrets/versions";
+export { type IniSections, lines, secret, unitPath } from "../util/render";
+export { imageName } from "./image-recipe";
 export {
   accountSection,
   apisOnly,
@@ -98,4 +115,15 @@ export function serviceUrl(cloud: Cloud, name: string, path = ""): string {
   const [frontend] = findService(cloud.catalogue, name)?.frontends ?? [];
   if (frontend) return vipUrl(cloud, "internal", frontend.port, path);
   throw new Error(`serviceUrl: there is no API ${name}. Fix: name a service, such as nova`);
+}
+
+/** The text of a unit for a daemon of OpenStack: it runs as `account` in a sandbox, trusts the cloud's CA, and always comes back. */
+export function sandboxedUnit(
+  cloud: Cloud,
+  unit: Readonly<Record<"account" | "command" | "name", string>>,
+  ...options: readonly string[]
+): string {
+  const { account, command, name } = unit;
+  const limits = [...trusting(cloud), ...sandbox(cloud, account)];
+  return daemonUnit(name, account, command, ...limits, ...options);
 }

@@ -3,10 +3,10 @@ import * as path from "node:path";
 import type { Cloud } from "../config";
 import { once } from "../util/once";
 import { DEBIANS_RELEASE, type Lock, parseLock } from "../config/release";
-import { PATCHED, scriptFile } from "../core/document";
+import { type FileSpec, PATCHED, scriptFile } from "../core/document";
 import { ROOT, scriptFromProgram, scriptPath } from "../util/paths";
 import { digest, MANAGED } from "../util/render";
-import type { ServiceFile, ServiceFiles } from "../core/service";
+import type { ServiceFiles } from "../core/service";
 
 /** Where a host has OpenStack's code: in Debian's packages, or in a Python environment beside them. */
 
@@ -67,7 +67,7 @@ export function packagedFile(cloud: Cloud, name: string): string {
 }
 
 /** A script that imports OpenStack. */
-export function pythonProgram(cloud: Cloud, name: string): ServiceFile {
+export function pythonProgram(cloud: Cloud, name: string): FileSpec {
   return { content: scriptFile(name).replace("#!/usr/", `#!${prefix(cloud)}/`), mode: "0755" };
 }
 

@@ -52,7 +52,7 @@ export function derive(
   const claims = claimsOf(cloud, name);
   if (!claims) return selfSigned(authority(cloud, seeds, name));
   const { kind, names } = claims;
-  const signer = authority(cloud, seeds, `tls-authority-${kind}`);
+  const signer = authority(cloud, seeds, entry.signedBy ?? `tls-authority-${kind}`);
   // In one file, so that a daemon never reads a new certificate with an old key.
   return issued(signer, { key, name: names[0]! }, names, certificatesEnd(cloud)) + key;
 }

@@ -39,9 +39,10 @@ const byName = once((hosts: Cloud["hosts"]) => new Map(hosts.map((host) => [host
 
 /** What a certificate says. Undefined for a CA's, and for other secrets. */
 export function claimsOf(
-  { hosts, vips }: Versioned,
+  { catalogue, hosts, vips }: Versioned,
   secret: string,
 ): { kind: string; names: string[] } | undefined {
+  if (secretsOf(catalogue)[secret]?.signedBy) return { kind: "service", names: [secret] };
   if (secret === "tls-scraper") return { kind: "scraper", names: ["scraper"] };
   const [, kind, name] = /^tls-(controller|host)-(.*)/.exec(secret) ?? [];
   if (kind === undefined) return undefined;

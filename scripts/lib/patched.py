@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Fail if what we patch in Nova or Neutron has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
+"""Fail if what we patch in Nova, Neutron or Octavia has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
 
 A patch of something that was renamed would do nothing, and its protection would be gone. This reads the sources, and imports nothing.
 By default, it checks the patches of the packages that are there. docs/patches.md says what each is for.
@@ -91,6 +91,14 @@ RELIES_ON = {
             "raise exc.NoNetworkAvailable()",
         ],
         "neutron/plugins/ml2/managers.py": ["driver.obj.allocate_tenant_segment(context, filters)"],
+    },
+    "amphora_worker": {
+        "octavia/controller/worker/v2/controller_worker.py": [
+            "class ControllerWorker",
+            "def run_flow(self, func, *args, **kwargs)",
+            "store = kwargs.pop('store', None)",
+            "constants.LOADBALANCER_ID:",
+        ],
     },
     "metadata-agent": {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],

@@ -20,7 +20,7 @@ LEAST = re.compile(r"^([\w.-]+)>=(\d[\w.]*)", re.MULTILINE)
 # Data, with a date for a version.
 DATED = {"certifi", "pytz", "tzdata"}
 # Those of scripts/lib/patched.py.
-PATCHED = ("neutron", "nova")
+PATCHED = ("neutron", "nova", "octavia")
 
 # A name and a version.
 Least = list[tuple[str, str]]

@@ -57,6 +57,7 @@ const CASES: Record<string, string[]> = {
   CephMonitorDown: ["ceph_mon_quorum_status{} 1 0"],
   CephOsdDown: ["ceph_osd_up{} 1 0"],
   ComputeHostDisabled: noticed("disabled"),
+  AmphoraeNeedAttention: noticed("amphorae"),
   RequestsStuck: noticed("stuck"),
   BmcSilent: noticed("bmc"),
   NoTimeSource: noticed("time"),

@@ -333,13 +333,14 @@ test("a stopped server arrives stopped, also after an attempt that failed", asyn
   const cloud = await afterDeath(t, {
     failed: { vm_state: "error", power_state: 4 },
     off: { vm_state: "stopped", power_state: 4 },
-    ran: { vm_state: "error" },
+    ran: { vm_state: "error", name: "amphora-of-a-user" },
   });
   t.is(cloud.read("actions"), "evacuate failed stopped\nevacuate off stopped\nevacuate ran");
 });
 
 test("the log names each server that stays, and none holds up the host's power", async (t) => {
   const details = {
+    balancer: { name: "amphora-1", project_id: "service" },
     opted: { metadata: { HA_Enabled: "False" } },
     rebuilt: { task_state: "rebuilding" },
     rescued: { vm_state: "rescued" },

@@ -75,7 +75,7 @@ docker_registry_password: hidden`,
 `),
       site.report,
     );
-    t.regex(site.marks, /^services: CHECK: Octavia's amphorae become OVN/m);
+    t.like(cloud.octavia, { amphora: true, defaultProvider: "amphora" });
     t.notRegex(site.text + site.report, /hidden/);
   },
 );

@@ -83,6 +83,8 @@ for (const release of RELEASES) {
       release,
       security: { tls: "required" },
       physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
+      services: ["barbican", "octavia"],
+      octavia: { amphora: true },
     });
     const checked = stepsOf(plan)
       .flatMap(({ stdin }) => [...stdin.matchAll(/ExecStartPre=\S+patched\.py \S+ ([\w -]+)/g)])

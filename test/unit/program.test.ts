@@ -205,6 +205,7 @@ const PROVIDERS = {
   providers: "providers-provider",
   registration: "registration-provider",
   content: "content-provider",
+  amphora: "amphora-image-provider",
 };
 
 test("nothing is asked of the cloud's API before it works on every controller", (t) => {
@@ -334,7 +335,11 @@ test("what makes hosts, and the image of guests, has its time, and is not repeat
   const local = (plan: Planned): Registered[] =>
     plan.resources.filter(({ type }) => type === LOCAL);
   for (const { name, timeouts, errorHooks, inputs } of plans().flatMap(local)) {
-    const limit = { "content-guest": "20m", "content-file-debian-13": "40m" }[name];
+    const limit = {
+      "amphora-image-file": "40m",
+      "content-guest": "20m",
+      "content-file-debian-13": "40m",
+    }[name];
     const expected = limit
       ? { create: limit, update: limit, delete: "" }
       : { create: "40m", update: "40m", delete: "10m" };
@@ -632,8 +637,12 @@ const BACKUP = [
   },
 ] as const;
 const TLS: readonly [string, unknown] = ["tls", five.options.tls];
+const AMPHORAE = ["octavia.amphora", true, { services: ["barbican", "octavia"] }] as const;
 /** What has to be set beside an option or a secret's version, before and after. */
-const BESIDE: Readonly<Record<string, readonly [string, unknown]>> = {
+const BESIDE: Readonly<Record<string, readonly [string, unknown, Options?]>> = {
+  "octavia.amphora": ["services", ["barbican", "octavia"]],
+  octavia: AMPHORAE,
+  "amphora-heartbeat": AMPHORAE,
   "controllerSize.cpus": ["controllerSize", { cpus: 8, memoryGiB: 64 }],
   "controllerSize.memoryGiB": ["controllerSize", { cpus: 16, memoryGiB: 16 }],
   "designate.nameserver": ["services", ["designate"]],
@@ -685,6 +694,7 @@ test.serial(
         beside &&
         ((each: Options): void => {
           set(each, beside[0], structuredClone(beside[1]));
+          Object.assign(each, beside[2]);
         })
       );
     };

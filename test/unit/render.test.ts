@@ -193,9 +193,10 @@ test("a service's own check asks what HAProxy asks", (t) => {
 });
 
 test("a unit is started again for each file that its configure step writes", (t) => {
-  const shared: Record<string, string> = {
-    "cinder-backup": "/etc/cinder/cinder.conf",
-    "manila-share": "/etc/manila/manila.conf",
+  const shared: Record<string, RegExp> = {
+    amphora: /^\/etc\/octavia\//,
+    "cinder-backup": /^\/etc\/cinder\/cinder\.conf$/,
+    "manila-share": /^\/etc\/manila\/manila\.conf$/,
   };
   for (const { name } of clouds) {
     const steps = stepsOf(plans.get(name)!);
@@ -212,7 +213,7 @@ test("a unit is started again for each file that its configure step writes", (t)
         // Horizon restarts for the panels of other services too.
         files
           .filter((file) => !file.includes("/local/enabled/"))
-          .filter((file) => file !== shared[service] && !file.startsWith("/etc/ssl/"))
+          .filter((file) => !shared[service]?.test(file) && !file.startsWith("/etc/ssl/"))
           .sort(),
         Object.keys(configure.document.files ?? {})
           // Keystone reads its keys as it goes, ssh the keys of other hosts, instance-ha its hosts, and libvirt-guests its files when the

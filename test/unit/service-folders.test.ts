@@ -98,7 +98,12 @@ test("what a service waits for is in the catalogue", (t) => {
   }
 });
 
-test("Barbican is built from what sites get", (t) => {
+test("Barbican and the amphorae are built from what sites get", (t) => {
+  t.deepEqual(importsOf("openstack/octavia/amphora/amphora.ts"), [
+    "openstack/toolkit.ts",
+    "openstack/octavia/amphora/image.ts",
+    "openstack/octavia/amphora/settings.ts",
+  ]);
   t.deepEqual(importsOf("openstack/barbican/barbican.ts"), [
     "openstack/toolkit.ts",
     "openstack/barbican/tempest.ts",

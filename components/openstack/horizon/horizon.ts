@@ -267,6 +267,8 @@ function site(cloud: Cloud, services: readonly Service[]): string {
     "    ErrorLog /var/log/apache2/error.log",
     "    CustomLog /var/log/apache2/access.log combined",
     "</VirtualHost>",
-    ...services.flatMap(({ dashboardApache }) => dashboardApache?.(staticFolder(cloud)) ?? []),
+    ...services.flatMap(
+      ({ dashboardApache }) => dashboardApache?.(staticFolder(cloud), cloud) ?? [],
+    ),
   );
 }

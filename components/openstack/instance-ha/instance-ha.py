@@ -131,6 +131,10 @@ class Nova:
         # From 2.95 on, evacuated servers arrive stopped.
         self.compute = openstack.connect(**options, compute_default_microversion="2.90").compute
 
+    def is_amphora(self, server) -> bool:
+        """It would come back without its users' keys. The service amphora builds a new one instead."""
+        return server.name.startswith("amphora-") and server.project_id == self.compute.get_project_id()
+
     def services(self):
         return {service.host: service for service in self.compute.services(binary="nova-compute")}
 
@@ -150,7 +154,7 @@ class Nova:
         """Nova moves the servers one after the other."""
         destinations = Destinations(host, self.services(), config)
         for server in self.servers(host):
-            if server.vm_state in ("active", "paused") and not server.task_state and not opted_out(server):
+            if server.vm_state in ("active", "paused") and not (server.task_state or opted_out(server) or self.is_amphora(server)):
                 if (where := destinations.choose(server)) is None:
                     log(f"{host}: server {server.id} stays: no host in service can take its disks")
                 else:
@@ -160,6 +164,8 @@ class Nova:
         """Why a server has to wait for its host."""
         if opted_out(server):
             return "it has HA_Enabled=False"
+        if self.is_amphora(server):
+            return "it is an amphora, which gets replaced"
         if server.vm_state not in ("active", "stopped", "error"):
             return f"Nova evacuates no server that is {server.vm_state}"
         if "hw:tpm_version" in (server.flavor.extra_specs or {}):

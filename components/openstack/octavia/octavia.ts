@@ -1,4 +1,5 @@
-import { lines } from "../../util/render";
+import { type IniSections, lines, merged } from "../../util/render";
+import type { Cloud } from "../../config";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { hasEnvironment } from "../../release/environment";
@@ -13,15 +14,20 @@ import {
 } from "../oslo";
 import { ovnOptions } from "../ovn/connections";
 import { ovnProbeMs } from "../ovn/ovn";
+import { amphoraSections, CERTIFICATES, certificateFiles } from "./amphora/settings";
 import { tempest } from "./tempest";
 import { unfinished } from "./unfinished";
 
+/** Those of amphorae, as the dashboard's script lists them. */
+const ALGORITHMS = "'LEAST_CONNECTIONS','ROUND_ROBIN','SOURCE_IP'";
+
 const api = apiService({
   name: "octavia",
-  why: "stateless: OVN carries the traffic on each host, and no server balances it",
+  why: "stateless: OVN or amphorae carry the traffic",
   whenItDies: "load balancers keep working. HAProxy uses the other APIs",
   health: "/healthcheck",
   memoryMiB: 550,
+  operations: { backup: { tables: ["octavia.load_balancer"] } },
   tempest,
   packages: [
     "octavia-api",
@@ -51,6 +57,7 @@ const api = apiService({
   unitOptions: ["RuntimeDirectoryPreserve=yes"],
   // The agent asks for Neutron's version once, when it starts, and uses wrong paths for ever if that fails. The API takes no version.
   files: (cloud) => ({
+    ...(cloud.octavia.amphora && certificateFiles(cloud)),
     "/etc/systemd/system/octavia-driver-agent.service.d/neutron.conf": {
       content: lines(
         "[Service]",
@@ -58,6 +65,7 @@ const api = apiService({
       ),
     },
   }),
+  paths: [`${CERTIFICATES}-*`],
   restarts: {
     what: "Octavia's agent",
     notice: "load balancers keep working. A change of one at that moment may fail",
@@ -66,10 +74,14 @@ const api = apiService({
   commands: ["octavia-db-manage"],
   schema: ["octavia-db-manage upgrade head"],
   options: { namespaces: ["octavia"], unlisted: ["healthcheck", "neutron", "ovn", "service_auth"] },
-  conf: (cloud) => ({
+  conf: (cloud) => merged([sections(cloud), cloud.octavia.amphora ? amphoraSections(cloud) : {}]),
+});
+
+function sections(cloud: Cloud): IniSections {
+  return {
     DEFAULT: { transport_url: transportUrl(cloud, "octavia") },
     api_settings: {
-      default_provider_driver: "ovn",
+      default_provider_driver: cloud.octavia.defaultProvider,
       enabled_provider_drivers: "ovn:OVN",
       healthcheck_enabled: true,
     },
@@ -98,20 +110,20 @@ const api = apiService({
       ovsdb_probe_interval: ovnProbeMs(cloud),
     },
     service_auth: accountSection(cloud, "octavia"),
-  }),
-});
+  };
+}
 
 export const octavia: Service = {
   ...api,
   rare: true,
   unfinished,
   // The form for a pool lacks OVN's only algorithm, and has no setting for that.
-  dashboardApache: (staticFolder) => [
+  dashboardApache: (staticFolder, cloud) => [
     "LoadModule substitute_module /usr/lib/apache2/modules/mod_substitute.so",
     `<Directory ${staticFolder}/dashboard/js>`,
     "    SetOutputFilter SUBSTITUTE",
     "    SubstituteMaxLineLength 20M",
-    `    Substitute "s|'LEAST_CONNECTIONS','ROUND_ROBIN','SOURCE_IP'|'SOURCE_IP_PORT'|n"`,
+    `    Substitute "s|${ALGORITHMS}|${cloud.octavia.amphora ? `${ALGORITHMS},` : ""}'SOURCE_IP_PORT'|n"`,
     "</Directory>",
   ],
 };

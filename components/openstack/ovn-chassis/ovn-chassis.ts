@@ -1,4 +1,5 @@
 import type { Cloud, HostConfig } from "../../config";
+import { hasTunnelsOnControllers } from "../../config/layout";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../core/host";
 import { lines } from "../../util/render";
@@ -131,6 +132,19 @@ export const ovnChassis: Service = {
       }),
     },
   },
+};
+
+/** The same on controllers that have neither of those roles, if they need a port on a network of Neutron. */
+export const controllerChassis: Service = {
+  ...ovnChassis,
+  name: "controller-chassis",
+  roles: ["controller"],
+  exceptRoles: ovnChassis.roles,
+  rare: true,
+  when: hasTunnelsOnControllers,
+  why: "connects a controller to the amphorae, unless ovn-chassis runs there",
+  whenItDies: "systemd restarts it. The other controllers still reach the amphorae",
+  operations: { update: { units: ovnChassis.operations!.update!.units! } },
 };
 
 export function inUserspace(cloud: Cloud): boolean {

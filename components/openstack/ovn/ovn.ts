@@ -57,7 +57,7 @@ export const ovn: Service = {
     {
       ...tcp(0, "southbound database, for chassis", ANY_HOST),
       ...ENTRANCES.chassis,
-      from: ["compute", "network"],
+      from: ["controller", "compute", "network"],
     },
     tcp(DATABASES.nb.raft, "northbound Raft", CONTROLLERS_ONLY),
     tcp(DATABASES.sb.raft, "southbound Raft", ANY_HOST),

@@ -79,6 +79,13 @@ export const five: SnapshotCloud = {
       },
     ],
     lab: { slowMachine: true, machineId: 2, bmcOffset: 200, postSeconds: 7, uplink: true },
+    octavia: {
+      amphora: true,
+      defaultProvider: "amphora",
+      vcpus: 2,
+      memoryMiB: 2048,
+      imageVersion: 3,
+    },
     corosync: { token: 4000 },
     pacemaker: {
       stonithAction: "off",

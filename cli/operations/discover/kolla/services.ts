@@ -32,11 +32,16 @@ export function describeServices(draft: Draft, site: Site): void {
   if (
     services.includes("octavia") &&
     (settings.text("octavia_provider_drivers") ?? "amphora").includes("amphora")
-  )
-    draft.doubt(
-      "services",
-      "Octavia's amphorae become OVN's load balancers, which have TCP and UDP, but no HTTP rules and no TLS (docs/services.md)",
-    );
+  ) {
+    draft.set("octavia.amphora", true);
+    // That is Octavia's own default, which kolla-ansible keeps.
+    draft.set("octavia.defaultProvider", "amphora");
+    if (!services.includes("barbican"))
+      draft.doubt(
+        "services",
+        "amphorae need Barbican here, which the site lacks. Add barbican, or remove the option octavia to have only OVN's load balancers",
+      );
+  }
   if (services.includes("designate")) describeDesignate(draft, site);
 
   if (settings.text("nova_compute_virt_type", withRole(site, "compute")) === "qemu")

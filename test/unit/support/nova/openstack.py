@@ -25,7 +25,7 @@ DETAILS = loads(pathlib.Path(FOLDER, "details").read_text(encoding="utf-8"))
 
 def described(server, task):
     usual = {"metadata": {}, "vm_state": "active", "task_state": task, "power_state": 1, "image": {"id": "debian"}, "ephemeral": 0}
-    found = types.SimpleNamespace(id=server, **{**usual, **DETAILS.get(server, {})})
+    found = types.SimpleNamespace(id=server, **{"name": server, "project_id": "a user's", **usual, **DETAILS.get(server, {})})
     found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral, extra_specs=getattr(found, "extra_specs", {}))
     return found
 
@@ -36,6 +36,9 @@ def host_of(server):
 
 
 class Compute:
+    def get_project_id(self):
+        return "service"
+
     def services(self, **_):
         for host in os.listdir(os.path.join(FOLDER, "reports")):
             SERVICES[host].updated_at = time.monotonic()

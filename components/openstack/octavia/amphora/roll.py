@@ -1,0 +1,92 @@
+#!/usr/bin/python3
+"""Bring all amphorae up to date.
+
+    roll.py settings                 send them the heartbeat's key and the controllers' addresses
+    roll.py replace TIME SECONDS     replace those from before that time, one after the other. Each gets so many seconds
+
+It stops at the first load balancer that fails, and goes on there when it runs again.
+"""
+
+import sys
+import time
+from collections.abc import Callable
+from datetime import datetime
+from typing import Any
+
+from balancers import Cloud
+from keystoneauth1 import exceptions
+from octavia.amphorae.driver_exceptions.exceptions import TimeOutException
+from octavia.amphorae.drivers.haproxy.exceptions import NotFound
+from octavia.common import constants, utils
+from octavia.db import api as database
+from octavia.db import repositories
+
+HEARTBEAT_SECONDS = 180
+
+
+def wait(seconds: int, done: Callable[[], bool], problem: str) -> None:
+    end = time.monotonic() + seconds
+    while not done():
+        if time.monotonic() > end:
+            sys.exit(problem)
+        time.sleep(5)
+
+
+def has_vip(amphora: Any) -> bool:
+    """Its role only says which one began with the address."""
+    with database.session().begin() as session:
+        record = repositories.AmphoraRepository().get(session, id=amphora.id)
+    once = {constants.CONN_MAX_RETRIES: 1}
+    try:
+        return bool(utils.get_amphora_driver().get_interface_from_ip(record, record.ha_ip, once))
+    except (NotFound, TimeOutException):
+        return False
+
+
+def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
+    """The active amphora goes last, so the address moves once."""
+    logs = "Fix: read `./cloud logs HOST amphora` of the controllers, then run `./cloud up` again"
+
+    def state() -> str:
+        found = cloud.sql("SELECT provisioning_status FROM load_balancer WHERE id = :id", id=balancer)
+        return found[0][0] if found else "DELETED"
+
+    def rests() -> None:
+        wait(seconds, lambda: not state().startswith("PENDING"), f"the load balancer {balancer} is still busy after {seconds} s. {logs}")
+
+    def others_are_live(old: Any) -> bool:
+        return all(each.is_live for each in cloud.amphorae(balancer) if each.id != old.id)
+
+    rests()
+    while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
+        old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
+        silent = f"expected heartbeats from the amphorae of the load balancer {balancer}, got none. {logs}"
+        wait(HEARTBEAT_SECONDS, lambda old=old: others_are_live(old), silent)
+        if not cloud.has_room(cloud.amphorae(balancer)):
+            sys.exit(f"the load balancer {balancer} needs a third compute host for its new amphora. Fix: activate one, then run `./cloud up` again")
+        print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
+        began = cloud.fail_over(f"octavia/amphorae/{old.id}")
+        rests()
+        if began and state() == "ERROR":
+            sys.exit(f"expected a new amphora for the load balancer {balancer}, got ERROR. The others were left alone. {logs}")
+    wait(HEARTBEAT_SECONDS, lambda: all(each.is_live for each in cloud.amphorae(balancer)), f"the new amphorae of the load balancer {balancer} send no heartbeats. {logs}")
+
+
+def main(action: str, *arguments: str) -> None:
+    cloud = Cloud()
+    if action == "settings":
+        for each in cloud.sql("SELECT id FROM amphora WHERE status = 'ALLOCATED'"):
+            cloud.ask("PUT", "load-balancer", f"/v2/octavia/amphorae/{each.id}/config")
+        return
+    since = datetime.fromisoformat(arguments[0])
+    # One that failed the last time comes first, so a bad image breaks no second one.
+    for each in cloud.select("SELECT balancer FROM working WHERE oldest < :since ORDER BY state != 'ERROR', oldest", since=since):
+        try:
+            replace(cloud, each.balancer, since, int(arguments[1]))
+        except exceptions.NotFound:
+            if cloud.amphorae(each.balancer):
+                raise
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
