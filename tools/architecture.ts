@@ -37,11 +37,13 @@ export function protectionTables(
           .join("<br>"),
         same[0]!.public
           ? "everybody"
-          : same[0]!.only ? `all on the interface ${same[0]!.only.interface}` : peers === "tunnel"
-            ? "tunnel endpoints"
-            : from === "all"
-              ? `the hosts' networks${peers ? ", operators" : ""}`
-              : from.join(", "),
+          : same[0]!.only
+            ? `all on the interface ${same[0]!.only.interface}`
+            : peers === "tunnel"
+              ? "tunnel endpoints"
+              : from === "all"
+                ? `the hosts' networks${peers ? ", operators" : ""}`
+                : from.join(", "),
         protection.by === "proxy"
           ? `TLS by the host's proxy, ${protection.login ?? "a controller's certificate"}`
           : protection.by === "daemon"

@@ -41,7 +41,7 @@ class Preparation:
     def own(self, kind: str, **filters: str) -> list[Any]:
         """Users may choose the same names."""
         query = urlencode({"project_id": self.project, **filters})
-        return self.cloud.ask("GET", "network", f"/v2.0/{kind.replace('_', '-')}s?{query}")[f"{kind}s"]
+        return list(self.cloud.ask("GET", "network", f"/v2.0/{kind.replace('_', '-')}s?{query}")[f"{kind}s"])
 
     def ensure(self, kind: str, name: str, **fields: Any) -> Any:
         if found := self.own(kind, name=name):
@@ -89,7 +89,8 @@ class Preparation:
         if (port["binding:host_id"], port["binding:vif_type"]) == (host, "ovs"):
             return
         body = {"port": {"binding:host_id": host}}
-        if self.change(f"bound the port of {host}", "PUT", "network", f"/v2.0/ports/{port['id']}", body)["port"]["binding:vif_type"] != "ovs":
+        bound = self.change(f"bound the port of {host}", "PUT", "network", f"/v2.0/ports/{port['id']}", body)["port"]
+        if bound["binding:vif_type"] != "ovs":
             sys.exit(f"Neutron can't bind a port on {host}. Fix: look for its OVN agent in `openstack network agent list`")
 
     def network(self, host: str, controllers: list[str]) -> dict[str, str]:

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Replace dead amphorae, and never those that only can't be heard (docs/decisions/0070).
 
-Silence alone proves nothing. An amphora is replaced if its partner is heard, if at least half of all amphorae are, or if Nova knows that it is off.
+Silence alone proves nothing. An amphora is replaced if its partner is heard, if at least half of all amphorae are,
+or if Nova knows that it is off.
 """
 
 import time

@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Callable
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from balancers import Cloud
@@ -46,6 +47,7 @@ def has_vip(amphora: Any) -> bool:
 def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     """The active amphora goes last, so the address moves once."""
     logs = "Fix: read `./cloud logs HOST amphora` of the controllers, then run `./cloud up` again"
+    silent = f"expected heartbeats from the amphorae of the load balancer {balancer}, got none. {logs}"
 
     def state() -> str:
         found = cloud.sql("SELECT provisioning_status FROM load_balancer WHERE id = :id", id=balancer)
@@ -60,16 +62,15 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     rests()
     while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
         old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
-        silent = f"expected heartbeats from the amphorae of the load balancer {balancer}, got none. {logs}"
-        wait(HEARTBEAT_SECONDS, lambda old=old: others_are_live(old), silent)
+        wait(HEARTBEAT_SECONDS, partial(others_are_live, old), silent)
         if not cloud.has_room(cloud.amphorae(balancer)):
-            sys.exit(f"the load balancer {balancer} needs a third compute host for its new amphora. Fix: activate one, then run `./cloud up` again")
+            sys.exit(f"the load balancer {balancer} needs a third compute host. Fix: activate one, then run `./cloud up` again")
         print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
         began = cloud.fail_over(f"octavia/amphorae/{old.id}")
         rests()
         if began and state() == "ERROR":
             sys.exit(f"expected a new amphora for the load balancer {balancer}, got ERROR. The others were left alone. {logs}")
-    wait(HEARTBEAT_SECONDS, lambda: all(each.is_live for each in cloud.amphorae(balancer)), f"the new amphorae of the load balancer {balancer} send no heartbeats. {logs}")
+    wait(HEARTBEAT_SECONDS, lambda: all(each.is_live for each in cloud.amphorae(balancer)), silent)
 
 
 def main(action: str, *arguments: str) -> None:
