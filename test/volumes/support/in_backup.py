@@ -12,7 +12,7 @@ from cinder import objects  # noqa: E402
 objects.register_all()
 
 import os_brick  # noqa: E402
-from cinder import context, rpc, utils  # noqa: E402
+from cinder import context, coordination, rpc, utils  # noqa: E402
 from cinder.backup import manager  # noqa: E402
 from cinder.common import config  # noqa: E402
 from cinder.volume import volume_types  # noqa: E402
@@ -22,6 +22,7 @@ config.CONF([], project="cinder", default_config_files=[f"/etc/cinder/{name}.con
 priv_context.init(root_helper=shlex.split(utils.get_root_helper()))
 os_brick.setup(config.CONF)
 rpc.init(config.CONF)
+coordination.COORDINATOR.start()
 admin = context.get_admin_context()
 
 driver = manager.BackupManager().service(admin)
