@@ -48,9 +48,9 @@ export const balancer = shared(async (): Promise<Balancer> => {
   for (const each of both) await serve(each);
   const [certificate, secret] = (
     await me.shell(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt 2>/dev/null
-openssl pkcs12 -export -inkey web.key -in web.crt -passout pass: -out web.p12
+openssl pkcs12 -export -inkey web.key -in web.crt -passout pass: | base64 -w 0 >web.base64
 cat web.crt
-openstack secret store --name web --file web.p12 --payload-content-type application/octet-stream --payload-content-encoding base64 -f value -c 'Secret href'
+openstack secret store --name web --file web.base64 --payload-content-type application/octet-stream --payload-content-encoding base64 -f value -c 'Secret href'
 openstack security group rule create --protocol tcp --dst-port 80 --remote-ip 192.168.99.0/24 my-group >/dev/null`)
   ).split(/(?<=END CERTIFICATE-----\n)/);
   const { id, vip_port_id: port } = await me.openstack(
