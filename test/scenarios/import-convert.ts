@@ -7,7 +7,7 @@ import { run } from "../support/lab";
 import { ADDRESS, imported, killImport, newProject, planServer } from "./support/import";
 import { until } from "./support/lab";
 
-// A Debian without virtio drivers and with a static address boots only after its conversion. It takes hours without KVM.
+// A Debian without virtio drivers and with a static address boots only after its conversion. It takes half an hour without KVM.
 
 const HOURS = 3 * 3600;
 

@@ -15,7 +15,7 @@ import { digest, lastWords, need, output } from "./tools";
  * its disks through read-only sockets, and write to overlays.
  */
 
-/** Chosen. Without KVM, a small server takes half an hour. */
+/** Chosen. Without KVM, a small server takes ten minutes. */
 const SECONDS = 4 * 3600;
 /** /tmp may be in memory. */
 const SCRATCH = "/var/tmp";
