@@ -22,12 +22,15 @@ export async function stateOf(id: string): Promise<string> {
 }
 
 /** Its state when it is no longer pending. */
-export const settled = (id: string): Promise<string> =>
-  eventually(`the load balancer ${id} at rest`, BUILD_SECONDS, async () => {
-    await (await member()).logInAgain();
+export async function settled(id: string): Promise<string> {
+  // A new token outlasts the wait.
+  await (await member()).logInAgain();
+  const atRest = async (): Promise<string | undefined> => {
     const state = await stateOf(id);
     return state.startsWith("PENDING") ? undefined : state;
-  });
+  };
+  return eventually(`the load balancer ${id} at rest`, BUILD_SECONDS, atRest, 5000);
+}
 
 /** Each page has the server's name. */
 export const serve = (server: Guest): Promise<string> =>

@@ -66,6 +66,8 @@ export const amphora: Service = hostStep({
   when: (cloud) => cloud.octavia.amphora,
   needs: ["octavia", "nova", "neutron", "ovn-chassis", "controller-chassis"],
   memoryMiB: 500,
+  // For the commands that `status` suggests.
+  packages: ["python3-octaviaclient"],
   image,
   ports: [
     {
