@@ -643,6 +643,7 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown, Options?]>> = {
   "octavia.amphora": ["services", ["barbican", "octavia"]],
   octavia: AMPHORAE,
   "amphora-heartbeat": AMPHORAE,
+  "amphora-passphrase": AMPHORAE,
   "controllerSize.cpus": ["controllerSize", { cpus: 8, memoryGiB: 64 }],
   "controllerSize.memoryGiB": ["controllerSize", { cpus: 16, memoryGiB: 16 }],
   "designate.nameserver": ["services", ["designate"]],
