@@ -125,6 +125,8 @@ export function script(folder: string, name: string): string {
   const file = path.resolve(folder, name);
   if (!fs.existsSync(file))
     throw new Error(`there is no script ${name}. Fix: put it beside the module`);
+  // CI checks the built-in ones, and each command would pay for it.
+  if (file.startsWith(path.dirname(__dirname) + path.sep)) return file;
   const { error, status, stderr } = spawnSync("bash", ["-O", "extglob", "-n"], {
     encoding: "utf8",
     input: scriptFile(file),

@@ -36,7 +36,9 @@ test("Ceph's identifier, and libvirt's of its key, are one everywhere", (t) => {
       ...own(/nova\.conf$/)
         .filter(({ step }) => step === "nova-compute-configure")
         .map((file) => option(file, "libvirt", "rbd_secret_uuid")),
-      ...params("nova-compute", "start").map(({ secret }) => secret),
+      ...params("nova-compute", "start").flatMap(({ keys }) =>
+        (keys as string[]).map((key) => key.replace("ceph-cinder ", "")),
+      ),
     ];
     t.deepEqual([...new Set(secrets)], [uuidFor(cloud, "ceph-cinder")]);
   }

@@ -419,6 +419,16 @@ test.serial(
       await planOf(options),
       await planOf({
         ...readStackFile("Pulumi.laptop.yaml"),
+        hosts: [
+          { name: "one", id: 11, roles: ["controller"] },
+          { name: "two", id: 12, roles: ["compute", "network", "storage"] },
+        ],
+        services: ["barbican", "octavia"],
+        octavia: { amphora: true },
+        physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
+      }),
+      await planOf({
+        ...readStackFile("Pulumi.laptop.yaml"),
         services: ["heat"],
         tls: five.options.tls,
         logs: five.options.logs,
@@ -456,6 +466,8 @@ test.serial(
     const written = new Set(
       steps.flatMap(({ absent = [], files = {} }) => [...Object.keys(files), ...absent]),
     );
+    // A start step writes these, with ids that only Neutron knows.
+    for (const name of ["amphora-ids.conf", "amphora-port"]) written.add(`/etc/octavia/${name}`);
     for (const { name, impacts } of BUILT_IN.services) {
       for (const each of impacts) {
         for (const pattern of each.files) {

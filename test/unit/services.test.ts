@@ -66,7 +66,13 @@ test("a service that has a check of its own uses it", (t) => {
   const files = fs.readdirSync("components", { encoding: "utf8", recursive: true });
   const own = files.filter((file) => path.basename(file) === "verify.sh");
   t.true(own.length > 10);
-  for (const file of own) t.true(used.includes(file.split("/").slice(-2).join("/")), file);
+  for (const file of own)
+    t.true(
+      [file.split("/").slice(-2).join("/"), path.resolve("components", file)].some((name) =>
+        used.includes(name),
+      ),
+      file,
+    );
 });
 
 test("no two services of a host share a port, in any cloud", (t) => {
