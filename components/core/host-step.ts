@@ -148,7 +148,9 @@ const schema = z.strictObject({
       minutes: z.int().min(1).optional(),
       restarts: z
         .strictObject({
-          ...{ files: paths, what: z.string(), notice: z.string() },
+          files: paths,
+          what: z.string(),
+          notice: z.string(),
           apiCallsMayFail: z.boolean(),
         })
         .optional(),
