@@ -13,7 +13,7 @@ import { daemonUnit } from "./oslo";
 /** What an OpenStack service is made of. `openstack-ha/extend` exports all of it. Barbican and the amphorae use nothing else. */
 
 export { volumeTypes } from "../config/backends";
-export type { Cloud, HostConfig, Role } from "../config";
+export { type Cloud, type HostConfig, hostsWith, type Role } from "../config";
 export { scriptFile } from "../core/document";
 export { script } from "../core/extension";
 export { hostStep, type HostStepArgs } from "../core/host-step";

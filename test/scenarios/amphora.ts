@@ -31,6 +31,9 @@ test.serial("it ends TLS with a key from Barbican, and sends /api to another poo
   t.deepEqual(await answers(web, "/"), ["my-a", "my-b"]);
   t.deepEqual(await answers(web, "/api/"), ["my-b"]);
   t.is(new Set((await amphoraeOf(web.id)).map(({ host }) => host)).size, 2);
+  const pinged = async (): Promise<unknown> =>
+    (await (await member()).openstack("loadbalancer member show api b")).operating_status;
+  await until("the pinged member", async () => (await pinged()) === "ONLINE", 240);
 });
 
 test.serial("its health monitor drops a dead member, and takes it back", async (t) => {

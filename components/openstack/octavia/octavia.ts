@@ -15,6 +15,7 @@ import {
 import { ovnOptions } from "../ovn/connections";
 import { ovnProbeMs } from "../ovn/ovn";
 import { amphoraSections, CERTIFICATES, certificateFiles } from "./amphora/settings";
+import { providersOf } from "./options";
 import { tempest } from "./tempest";
 import { unfinished } from "./unfinished";
 
@@ -82,7 +83,7 @@ function sections(cloud: Cloud): IniSections {
     DEFAULT: { transport_url: transportUrl(cloud, "octavia") },
     api_settings: {
       default_provider_driver: cloud.octavia.defaultProvider,
-      enabled_provider_drivers: "ovn:OVN",
+      enabled_provider_drivers: providersOf(cloud),
       healthcheck_enabled: true,
     },
     controller_worker: { network_driver: "allowed_address_pairs_driver" },

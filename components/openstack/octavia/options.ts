@@ -23,6 +23,10 @@ const octavia = z
   })
   .describe("Load balancers.");
 
+/** As Octavia and Tempest list them. */
+export const providersOf = (cloud: { readonly octavia: z.output<typeof octavia> }): string =>
+  cloud.octavia.amphora ? "ovn:OVN,amphora:HAProxy in two servers" : "ovn:OVN";
+
 export const options = {
   optional: "load balancers",
   blocks: { octavia: octavia.prefault({}) },

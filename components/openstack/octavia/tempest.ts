@@ -1,11 +1,12 @@
 import type { Tempest } from "../../core/tempest";
+import { patienceOf, topologyOf } from "./amphora/settings";
+import { providersOf } from "./options";
 
 export const tempest: Tempest = {
   name: "load_balancer",
   common: {
     load_balancer: {
       provider: "ovn",
-      enabled_provider_drivers: "ovn:OVN",
       RBAC_test_type: "keystone_default_roles",
       enforce_new_defaults: true,
       member_role: "member",
@@ -21,4 +22,23 @@ export const tempest: Tempest = {
       terminated_tls_enabled: false,
     },
   },
+  // The plugin tests one provider.
+  ofCloud: ({ cloud }) => ({
+    load_balancer: {
+      enabled_provider_drivers: providersOf(cloud),
+      ...(cloud.octavia.defaultProvider === "amphora" && {
+        provider: "amphora",
+        loadbalancer_topology: topologyOf(cloud),
+        lb_build_timeout: 300 * patienceOf(cloud),
+      }),
+    },
+    ...(cloud.octavia.defaultProvider === "amphora" && {
+      "loadbalancer-feature-enabled": {
+        l7_protocol_enabled: true,
+        pool_algorithms_enabled: true,
+        session_persistence_enabled: true,
+        terminated_tls_enabled: true,
+      },
+    }),
+  }),
 };

@@ -74,7 +74,8 @@ openstack security group rule create --protocol tcp --dst-port 80 --remote-ip 19
     `member create --name b --address ${b!} --protocol-port 80 pages`,
     "healthmonitor create --type HTTP --delay 5 --timeout 5 --max-retries 2 --max-retries-down 2 pages",
     "pool create --name api --protocol HTTP --lb-algorithm ROUND_ROBIN --loadbalancer web",
-    `member create --address ${b!} --protocol-port 80 api`,
+    `member create --name b --address ${b!} --protocol-port 80 api`,
+    "healthmonitor create --type PING --delay 30 --timeout 20 --max-retries 1 api",
     "l7policy create --name api --action REDIRECT_TO_POOL --redirect-pool api web",
     "l7rule create --type PATH --compare-type STARTS_WITH --value /api api",
   ])

@@ -3,6 +3,7 @@ import {
   type Cloud,
   type HostConfig,
   hostStep,
+  hostsWith,
   imageName,
   inClear,
   lines,
@@ -43,8 +44,7 @@ const DAEMONS = ["octavia-health-manager", "octavia-worker"] as const;
 
 const own = (name: string): string => `octavia/amphora/${name}`;
 
-const controllersOf = ({ hosts }: Cloud): HostConfig[] =>
-  hosts.filter(({ roles }) => roles.includes("controller"));
+const controllersOf = (cloud: Cloud): readonly HostConfig[] => hostsWith(cloud, "controller");
 
 function daemon(cloud: Cloud, name: string, program: string, ...options: string[]): string {
   const command = `${program} --config-file ${CONF} --config-file ${IDS} --log-file /var/log/octavia/${name}.log`;

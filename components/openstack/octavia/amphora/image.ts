@@ -27,6 +27,9 @@ const MASKED = [
   "anacron.timer",
   "atd.service",
   "cron.service",
+  "e2scrub_reap.service",
+  "getty@tty1.service",
+  "grub-common.service",
   "haveged.service",
   "networking.service",
 ];
@@ -53,7 +56,8 @@ const UNITS: Readonly<Record<string, readonly string[]>> = {
     "",
     "[Service]",
     "ExecStart=/usr/bin/prometheus-proxy",
-    "Nice=19",
+    // A nice value counts only among the processes of one unit.
+    "CPUWeight=idle",
     "Restart=always",
   ],
 };
@@ -88,12 +92,24 @@ export function image({ octavia }: Cloud): ServiceImage {
         "[Service]",
         `ExecStart=/usr/bin/amphora-agent --config-file ${CONF}`,
         "KillMode=mixed",
+        // So that the console shows a crash.
+        "SyslogLevel=warning",
         "Restart=always",
       ),
       "/etc/fstab": lines(
         "LABEL=root / ext4 defaults,errors=remount-ro 0 1",
         `ramfs ${KEYS} ramfs mode=0700 0 0`,
       ),
+      // Its name sorts after that of Debian's file.
+      "/etc/sysctl.d/openstack-ha.conf": lines(
+        "# The agent's unit for HAProxy asks for more files than Debian's package allows, and would not start.",
+        "fs.file-max = 2600000",
+        "fs.nr_open = 2600000",
+        "# For health monitors of the type PING, which HAProxy runs as nobody.",
+        "net.ipv4.ping_group_range = 65534 65534",
+      ),
+      // That monitor's script is here, and keepalived distrusts a script in another user's folder.
+      "/etc/tmpfiles.d/amphora.conf": lines("d /var/lib/octavia 0755 root root"),
       // The agent would write new settings into this file instead of its own.
       "/etc/octavia/octavia.conf": null,
       // cloud-init only has to bring the network up, write Octavia's files, and grow the disk.
@@ -105,10 +121,18 @@ export function image({ octavia }: Cloud): ServiceImage {
       ),
       [system("cloud-config.service")]: { link: "/dev/null" },
       [system("cloud-final.service")]: { link: "/dev/null" },
-      // For `openstack console log show`.
+      "/etc/systemd/system-generators/systemd-ssh-generator": { link: "/dev/null" },
+      "/etc/systemd/system-generators/systemd-getty-generator": { link: "/dev/null" },
+      // The agent and HAProxy log to this socket.
       "/etc/rsyslog.d/55-amphora.conf": lines(
         'input(type="imuxsock" Socket="/run/rsyslog/octavia/log" CreatePath="on")',
         "*.warning /dev/ttyS0",
+      ),
+      // For `openstack console log show`. Debian's unit hides all devices.
+      [system("rsyslog.service.d/console.conf")]: lines(
+        "[Service]",
+        "BindPaths=/dev/ttyS0",
+        "DeviceAllow=char-ttyS rw",
       ),
     },
   };

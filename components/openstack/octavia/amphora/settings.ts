@@ -1,6 +1,7 @@
 import { HOSTS_FOR_PAIRS } from "../../../config/amphora";
 import {
   type Cloud,
+  hostsWith,
   type IniSections,
   secret,
   secretsOfOtherSeed,
@@ -25,6 +26,9 @@ export const patienceOf = ({ nova, timeFactor }: Cloud): number =>
 export const flavorOf = ({ octavia: { memoryMiB, vcpus } }: Cloud): string =>
   `amphora-${vcpus}-${memoryMiB}`;
 
+export const topologyOf = (cloud: Cloud): string =>
+  hostsWith(cloud, "compute").length > 1 ? "ACTIVE_STANDBY" : "SINGLE";
+
 const pem = (name: string): string => `${CERTIFICATES}-${name}.pem`;
 
 export function certificateFiles(cloud: Cloud): ServiceFiles {
@@ -44,12 +48,11 @@ export function certificateFiles(cloud: Cloud): ServiceFiles {
 
 export function amphoraSections(cloud: Cloud): IniSections {
   const patience = patienceOf(cloud);
-  const hosts = cloud.hosts.filter(({ roles }) => roles.includes("compute")).length;
+  const hosts = hostsWith(cloud, "compute").length;
   const inside = { endpoint_type: "internalURL", region_name: cloud.region };
   return {
     DEFAULT: { graceful_shutdown_timeout: STOP_SECONDS },
     amphora_agent: { agent_request_read_timeout: 180 * patience },
-    api_settings: { enabled_provider_drivers: "ovn:OVN,amphora:HAProxy in two servers" },
     certificates: {
       ...inside,
       ca_certificate: pem("signer"),
@@ -64,7 +67,7 @@ export function amphoraSections(cloud: Cloud): IniSections {
       amp_image_tag: TAG,
       client_ca: pem("client-ca"),
       event_notifications: false,
-      loadbalancer_topology: hosts > 1 ? "ACTIVE_STANDBY" : "SINGLE",
+      loadbalancer_topology: topologyOf(cloud),
       workers: cloud.workers.rpc,
     },
     glance: inside,
