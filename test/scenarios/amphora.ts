@@ -45,7 +45,7 @@ test.serial("its health monitor drops a dead member, and takes it back", async (
         (await me.openstack("loadbalancer member show pages a")).operating_status === state,
       240,
     );
-  await inServer(a, "sudo pkill -f 'busybox [h]ttpd'");
+  await inServer(a, "sudo busybox killall busybox");
   await is("ERROR");
   t.deepEqual(await answers(web, "/"), ["my-b"]);
   await serve(a);

@@ -146,8 +146,8 @@ export interface Amphora extends Thing {
 /** The oldest first. */
 export async function amphoraeOf(id: string): Promise<Amphora[]> {
   const rows =
-    await sql(`SELECT JSON_OBJECT('id', a.id, 'host', i.host, 'compute_id', compute_id, 'vrrp_port_id', vrrp_port_id, 'image_id', image_id)
-    FROM octavia.amphora a LEFT JOIN nova.instances i ON CONVERT(i.uuid USING ascii) = CONVERT(compute_id USING ascii)
+    await sql(`SELECT JSON_OBJECT('id', a.id, 'host', i.host, 'compute_id', a.compute_id, 'vrrp_port_id', vrrp_port_id, 'image_id', image_id)
+    FROM octavia.amphora a LEFT JOIN nova.instances i ON CONVERT(i.uuid USING ascii) = CONVERT(a.compute_id USING ascii)
     WHERE load_balancer_id = '${id}' AND status != 'DELETED' ORDER BY a.created_at, a.id`);
   return rows.split("\n").flatMap((row) => (row ? (JSON.parse(row) as Amphora) : []));
 }

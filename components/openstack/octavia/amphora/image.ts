@@ -26,6 +26,8 @@ const MASKED = [
   "anacron.service",
   "anacron.timer",
   "atd.service",
+  "cloud-config.service",
+  "cloud-final.service",
   "cron.service",
   "e2scrub_reap.service",
   "getty@tty1.service",
@@ -33,6 +35,10 @@ const MASKED = [
   "haveged.service",
   "networking.service",
 ];
+
+/** Each change of a load balancer reloads systemd twice, which runs all generators. These find nothing to do. */
+const GENERATORS =
+  "debug getty gpt-auto hibernate-resume rc-local run ssh system-update sysv tpm2".split(" ");
 
 /** Those that start at boot, by name. */
 const UNITS: Readonly<Record<string, readonly string[]>> = {
@@ -69,7 +75,12 @@ export function image({ octavia }: Cloud): ServiceImage {
     version: octavia.imageVersion,
     packages: ["logrotate", "nftables", "octavia-agent", "procps", "tzdata"],
     files: {
-      ...Object.fromEntries(MASKED.map((unit) => [system(unit), { link: "/dev/null" }])),
+      ...Object.fromEntries(
+        [
+          ...MASKED.map(system),
+          ...GENERATORS.map((name) => `/etc/systemd/system-generators/systemd-${name}-generator`),
+        ].map((path) => [path, { link: "/dev/null" }]),
+      ),
       ...Object.fromEntries(
         Object.entries(UNITS).flatMap<[string, ServiceImage["files"][string]]>(([unit, text]) => [
           [system(unit), lines(...text)],
@@ -90,9 +101,9 @@ export function image({ octavia }: Cloud): ServiceImage {
         "StartLimitIntervalSec=0",
         "",
         "[Service]",
-        `ExecStart=/usr/bin/amphora-agent --config-file ${CONF}`,
+        `ExecStart=/usr/bin/amphora-agent --config-file ${CONF} --nouse-syslog`,
         "KillMode=mixed",
-        // So that the console shows a crash.
+        // So that the console shows its log, and a crash.
         "SyslogLevel=warning",
         "Restart=always",
       ),
@@ -119,10 +130,6 @@ export function image({ octavia }: Cloud): ServiceImage {
         "users: []",
         "cloud_init_modules: [growpart, resizefs, set_hostname]",
       ),
-      [system("cloud-config.service")]: { link: "/dev/null" },
-      [system("cloud-final.service")]: { link: "/dev/null" },
-      "/etc/systemd/system-generators/systemd-ssh-generator": { link: "/dev/null" },
-      "/etc/systemd/system-generators/systemd-getty-generator": { link: "/dev/null" },
       // The agent and HAProxy log to this socket.
       "/etc/rsyslog.d/55-amphora.conf": lines(
         'input(type="imuxsock" Socket="/run/rsyslog/octavia/log" CreatePath="on")',

@@ -48,6 +48,7 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     """The active amphora goes last, so the address moves once."""
     logs = "Fix: read `./cloud logs HOST amphora` of the controllers, then run `./cloud up` again"
     silent = f"expected heartbeats from the amphorae of the load balancer {balancer}, got none. {logs}"
+    silent += f". If the network works, first run `openstack loadbalancer failover {balancer}`"
 
     def state() -> str:
         found = cloud.sql("SELECT provisioning_status FROM load_balancer WHERE id = :id", id=balancer)

@@ -91,8 +91,10 @@ export function amphoraSections(cloud: Cloud): IniSections {
       heartbeat_timeout: YEAR,
       stats_update_threads: cloud.workers.rpc,
     },
-    // Also the check's time limit.
-    keepalived_vrrp: { vrrp_check_interval: 5 * patience },
+    // Also the check's time limit. It starts Python, which takes an emulated amphora many seconds.
+    keepalived_vrrp: {
+      vrrp_check_interval: (cloud.nova.virtType === "qemu" ? 60 : 5) * cloud.timeFactor,
+    },
     nova: {
       ...inside,
       anti_affinity_policy: hosts < HOSTS_FOR_PAIRS ? "soft-anti-affinity" : "anti-affinity",
