@@ -15,10 +15,11 @@ import {
   serve,
   settled,
   stateOf,
+  stopServing,
   underRequests,
 } from "./support/amphora";
 import { CONTROLLERS, onControllers, site, sql, until, untilRecovered } from "./support/lab";
-import { inServer, member, servers } from "./support/tenant";
+import { member, servers } from "./support/tenant";
 
 // A member's load balancer ends TLS, and outlives faults and a new image. Adds Barbican, Octavia and amphorae.
 
@@ -45,7 +46,7 @@ test.serial("its health monitor drops a dead member, and takes it back", async (
         (await me.openstack("loadbalancer member show pages a")).operating_status === state,
       240,
     );
-  await inServer(a, "sudo busybox killall busybox");
+  await stopServing(a);
   await is("ERROR");
   t.deepEqual(await answers(web, "/"), ["my-b"]);
   await serve(a);

@@ -2,7 +2,7 @@ import * as https from "node:https";
 import type { Guest } from "../../../components/access/guests";
 import { eventually, type Json, type Thing } from "../../../components/access/openstack";
 import { addressesOf } from "../../sites/support/site";
-import type { Sample } from "../../support/lab";
+import { type Sample, sleep } from "../../support/lab";
 import { need, site, sql, until, withServices } from "./lab";
 import { inServer, member, servers, shared } from "./tenant";
 
@@ -36,8 +36,12 @@ export async function settled(id: string): Promise<string> {
 export const serve = (server: Guest): Promise<string> =>
   inServer(
     server,
-    "mkdir -p /tmp/www/api && hostname | tee /tmp/www/index.html >/tmp/www/api/index.html && sudo busybox httpd -h /tmp/www",
+    `mkdir -p /tmp/www/api && hostname | tee /tmp/www/index.html >/tmp/www/api/index.html &&
+    sudo sh -c 'busybox httpd -f -h /tmp/www </dev/null >/dev/null 2>&1 & echo $! >/tmp/www/pid'`,
   );
+
+export const stopServing = (server: Guest): Promise<string> =>
+  inServer(server, "sudo sh -c 'kill $(cat /tmp/www/pid)'");
 
 export interface Balancer {
   readonly id: string;
@@ -87,11 +91,12 @@ openstack security group rule create --protocol tcp --dst-port 80 --remote-ip 19
   return made;
 });
 
-/** On a new connection, which has to show the member's certificate. `detail` is the page. */
+/** Without an agent, on a new connection. It has to show the member's certificate. `detail` is the page. */
 export function ask(
   { address, certificate }: Balancer,
   path: string,
   seconds = 5,
+  agent: https.Agent | false = false,
 ): Promise<Sample> {
   const start = Date.now();
   return new Promise((resolve) => {
@@ -99,7 +104,7 @@ export function ask(
       resolve({ start, end: Date.now(), ok, detail: detail.trim() });
     };
     const signal = AbortSignal.timeout(1000 * seconds);
-    const peer = { agent: false, ca: certificate, servername: "www.example.org" };
+    const peer = { agent, ca: certificate, servername: "www.example.org" };
     https
       .get({ ...peer, host: address, path, signal }, (answer) => {
         answer.toArray().then(
@@ -124,16 +129,23 @@ export async function answers(at: Balancer, path: string): Promise<string[]> {
   return [...seen].sort();
 }
 
-/** Five requests a second while it works. */
+/** Up to four requests a second while it works. They share a connection, because an emulated amphora manages only two handshakes a second. */
 export async function underRequests(at: Balancer, work: () => Promise<void>): Promise<Sample[]> {
-  const sent: Promise<Sample>[] = [];
-  const timer = setInterval(() => sent.push(ask(at, "/", 2)), 200);
+  const [agent, ended] = [new https.Agent({ keepAlive: true }), new AbortController()];
+  const send = async (): Promise<Sample[]> => {
+    const samples: Sample[] = [];
+    while (!ended.signal.aborted)
+      samples.push((await Promise.all([ask(at, "/", 2, agent), sleep(250)]))[0]);
+    agent.destroy();
+    return samples;
+  };
+  const sent = send();
   try {
     await work();
   } finally {
-    clearInterval(timer);
+    ended.abort();
   }
-  return Promise.all(sent);
+  return sent;
 }
 
 export interface Amphora extends Thing {
