@@ -1,4 +1,6 @@
+import type { Cloud } from "../../config";
 import type { Tempest } from "../../core/tempest";
+import { type IniSections, merged } from "../../util/render";
 import { patienceOf, topologyOf } from "./amphora/settings";
 import { providersOf } from "./options";
 
@@ -22,23 +24,26 @@ export const tempest: Tempest = {
       terminated_tls_enabled: false,
     },
   },
-  // The plugin tests one provider.
-  ofCloud: ({ cloud }) => ({
-    load_balancer: {
-      enabled_provider_drivers: providersOf(cloud),
-      ...(cloud.octavia.defaultProvider === "amphora" && {
-        provider: "amphora",
-        loadbalancer_topology: topologyOf(cloud),
-        lb_build_timeout: 300 * patienceOf(cloud),
-      }),
-    },
-    ...(cloud.octavia.defaultProvider === "amphora" && {
-      "loadbalancer-feature-enabled": {
-        l7_protocol_enabled: true,
-        pool_algorithms_enabled: true,
-        session_persistence_enabled: true,
-        terminated_tls_enabled: true,
-      },
-    }),
-  }),
+  ofCloud: ({ cloud }) =>
+    merged([
+      { load_balancer: { enabled_provider_drivers: providersOf(cloud) } },
+      // The plugin tests one provider.
+      cloud.octavia.defaultProvider === "amphora" ? withAmphorae(cloud) : {},
+    ]),
 };
+
+function withAmphorae(cloud: Cloud): IniSections {
+  return {
+    load_balancer: {
+      provider: "amphora",
+      loadbalancer_topology: topologyOf(cloud),
+      lb_build_timeout: 300 * patienceOf(cloud),
+    },
+    "loadbalancer-feature-enabled": {
+      l7_protocol_enabled: true,
+      pool_algorithms_enabled: true,
+      session_persistence_enabled: true,
+      terminated_tls_enabled: true,
+    },
+  };
+}
