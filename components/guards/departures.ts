@@ -45,7 +45,7 @@ export async function departureObjections(
 async function volumesLeft(cloud: Cloud, departing: readonly Departure[]): Promise<string[]> {
   const found = departing
     .filter(({ roles }) => roles.includes("volume"))
-    .map(async ({ host: { name } }) => {
+    .map(async ({ host: { name, state } }) => {
       const query = `SELECT id FROM cinder.volumes WHERE deleted = 0 AND COALESCE(cluster_name, '') = '' AND host LIKE '${name}@%'`;
       const ids = (
         await askAny(
@@ -55,9 +55,11 @@ async function volumesLeft(cloud: Cloud, departing: readonly Departure[]): Promi
           `mariadb -BNe ${quoted(query)}`,
         )
       ).match(/\S+/g);
-      return ids
-        ? `${name} has the volumes ${some(ids, 3)}. Fix: move them with \`openstack volume migrate\`, or delete them`
-        : [];
+      const fix =
+        state === "absent"
+          ? "if the host is lost, delete them as docs/storage-choices.md#remove-a-dead-volume-host says"
+          : "move them with `openstack volume migrate`, or delete them";
+      return ids ? `${name} has the volumes ${some(ids, 3)}. Fix: ${fix}` : [];
     });
   return (await Promise.all(found)).flat();
 }
