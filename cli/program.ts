@@ -351,7 +351,7 @@ command("network <name>", "show the host's network files, as they follow from th
   .option(...YES);
 command(
   "drain <name>",
-  "move its servers and data away and stop its services at the next up",
+  "move its servers away at the next up. A host with only the roles compute and storage also gives up its data, and stops",
   host,
 );
 command("activate <name>", "put it back in service at the next up", host);
