@@ -99,6 +99,13 @@ RELIES_ON = {
             "store = kwargs.pop('store', None)",
             "constants.LOADBALANCER_ID:",
         ],
+        "octavia/compute/drivers/nova_driver.py": ["class VirtualMachineManager(", "def build(self,", "self.manager = self._nova_client.servers"],
+        "octavia/controller/worker/v2/tasks/compute_tasks.py": ["self.compute.build(", "server_group_id=server_group_id"],
+        "octavia/controller/worker/v2/tasks/network_tasks.py": [
+            "class CreateVIPBasePort(",
+            "def execute(self, vip, vip_sg_id, amphora_id, additional_vips)",
+        ],
+        "octavia/network/drivers/neutron/base.py": ["self.network_proxy"],
     },
     "metadata-agent": {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],

@@ -22,8 +22,6 @@ from octavia.common import constants, utils
 from octavia.db import api as database
 from octavia.db import repositories
 
-HEARTBEAT_SECONDS = 180
-
 
 def wait(seconds: int, done: Callable[[], bool], problem: str) -> None:
     end = time.monotonic() + seconds
@@ -50,6 +48,9 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     silent = f"expected heartbeats from the amphorae of the load balancer {balancer}, got none. {logs}"
     silent += f". If the network works, first run `openstack loadbalancer failover {balancer}`"
 
+    # Far less than a boot: at most, the agent restarts for new settings.
+    heartbeat_seconds = seconds // 6
+
     def state() -> str:
         found = cloud.sql("SELECT provisioning_status FROM load_balancer WHERE id = :id", id=balancer)
         return found[0][0] if found else "DELETED"
@@ -63,7 +64,7 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     rests()
     while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
         old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
-        wait(HEARTBEAT_SECONDS, partial(others_are_live, old), silent)
+        wait(heartbeat_seconds, partial(others_are_live, old), silent)
         if not cloud.has_room(cloud.amphorae(balancer)):
             sys.exit(f"the load balancer {balancer} needs a third compute host. Fix: activate one, then run `./cloud up` again")
         print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
@@ -71,7 +72,7 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
         rests()
         if began and state() == "ERROR":
             sys.exit(f"expected a new amphora for the load balancer {balancer}, got ERROR. The others were left alone. {logs}")
-    wait(HEARTBEAT_SECONDS, lambda: all(each.is_live for each in cloud.amphorae(balancer)), silent)
+    wait(heartbeat_seconds, lambda: all(each.is_live for each in cloud.amphorae(balancer)), silent)
 
 
 def main(action: str, *arguments: str) -> None:
