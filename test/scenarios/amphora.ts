@@ -10,6 +10,7 @@ import {
   ask,
   balancer,
   BUILD_SECONDS,
+  eligibleOf,
   needAmphorae,
   remove,
   serve,
@@ -18,6 +19,7 @@ import {
   stopServing,
   underRequests,
 } from "./support/amphora";
+import { loggedIn, open } from "./support/browser";
 import { CONTROLLERS, onControllers, site, sql, until, untilRecovered } from "./support/lab";
 import { member, servers } from "./support/tenant";
 
@@ -27,11 +29,23 @@ test.before(needAmphorae);
 
 const ids = async (id: string): Promise<string[]> => (await amphoraeOf(id)).map((each) => each.id);
 
+test.serial("the dashboard's form offers both providers", async (t) => {
+  const page = await loggedIn(t);
+  await open(page, "project/load_balancer");
+  await page.locator("button ::-p-text(Create Load Balancer)").click();
+  for (const algorithm of ["SOURCE_IP_PORT", "ROUND_ROBIN"])
+    t.truthy(await page.waitForSelector(`option[label=${algorithm}]`));
+  await page.locator("filter-select[name=flavor] input").click();
+  t.truthy(await page.waitForSelector("td ::-p-text(Ends TLS and reads HTTP)"));
+});
+
 test.serial("it ends TLS with a key from Barbican, and sends /api to another pool", async (t) => {
   const web = await balancer();
   t.deepEqual(await answers(web, "/"), ["my-a", "my-b"]);
   t.deepEqual(await answers(web, "/api/"), ["my-b"]);
   t.is(new Set((await amphoraeOf(web.id)).map(({ host }) => host)).size, 2);
+  const refusals = "grep -c GroupAffinityViolation /var/log/nova/nova-compute.log || :";
+  t.deepEqual([...new Set(await onControllers(refusals))], ["0"]);
   const pinged = async (): Promise<unknown> =>
     (await (await member()).openstack("loadbalancer member show api b")).operating_status;
   await until("the pinged member", async () => (await pinged()) === "ONLINE", 240);
@@ -146,6 +160,7 @@ test.serial(
     const [kept, added, ...more] = await amphoraeOf(web.id);
     t.deepEqual([kept, more], [standby, []]);
     t.not(added!.host, standby.host);
+    t.deepEqual(await eligibleOf(web.id), [kept, added]);
     t.is(
       await sql(
         `SELECT COUNT(*) FROM nova.migrations WHERE instance_uuid = '${active.compute_id}'`,
@@ -223,6 +238,7 @@ test.serial("a new image and a new key reach both amphorae, as the report says",
   );
   const after = await amphoraeOf(web.id);
   t.is(new Set(after.map(({ host }) => host)).size, 2);
+  t.deepEqual(await eligibleOf(web.id), after);
   t.false(after.some(({ image_id }) => image_id === before[0]!.image_id));
   t.deepEqual(await answers(web, "/api/"), ["my-b"]);
   t.is(await site.cloud("drift"), 0);
@@ -230,4 +246,15 @@ test.serial("a new image and a new key reach both amphorae, as the report says",
 
 test.serial("its owner deletes it", async (t) => {
   await t.notThrowsAsync(remove((await balancer()).id));
+});
+
+test.serial("without the option, its daemons, port and image are gone", async (t) => {
+  t.is(await site.up({ "octavia.amphora": false }), 0);
+  const left = await onControllers("ps -eo args; ip -brief link; ss -uln");
+  t.notRegex(left.join(), /octavia-health|octavia-worker|amphora_worker|o-hm0|:5555/);
+  t.deepEqual(await (await site.admin()).get("image", "/v2/images?tag=amphora", "images"), []);
+  const { id } = await (
+    await member()
+  ).openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
+  await remove(id);
 });

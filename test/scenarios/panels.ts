@@ -1,11 +1,12 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import test, { type ExecutionContext } from "ava";
+import test from "ava";
 import type { Page } from "puppeteer-core";
 import type { Json } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/util/paths";
 import { dashboardUrl } from "../../components/core/url";
-import { launchBrowser, logIn } from "../cloud/dashboard";
+import { logIn } from "../cloud/dashboard";
+import { loggedIn, newPage, open } from "./support/browser";
 import { need, site, until, withPrivateCa, withServices } from "./support/lab";
 import { ADDED, member } from "./support/tenant";
 
@@ -14,23 +15,6 @@ import { ADDED, member } from "./support/tenant";
 test.before(async () =>
   need({ ...withServices("barbican", "heat", ...ADDED), ...(await withPrivateCa()) }),
 );
-
-async function newPage(t: ExecutionContext): Promise<Page> {
-  const browser = await launchBrowser({ certificate: site.lab.cloud.tls!.certificate });
-  t.teardown(() => browser.close());
-  const page = await browser.newPage();
-  page.setDefaultTimeout(120_000);
-  return page;
-}
-
-async function loggedIn(t: ExecutionContext): Promise<Page> {
-  const [page, { name: user, password }] = [await newPage(t), await member()];
-  await logIn(page, { url: dashboardUrl(site.lab.cloud), user, password, domain: user });
-  return page;
-}
-
-const open = (page: Page, panel: string): Promise<unknown> =>
-  page.goto(dashboardUrl(site.lab.cloud) + panel, { waitUntil: "networkidle0" });
 
 /** The pages that lack their text, show an error, or ask for something in vain. */
 async function broken(page: Page, panels: Readonly<Record<string, string>>): Promise<string[]> {

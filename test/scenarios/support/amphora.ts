@@ -164,14 +164,25 @@ export async function amphoraeOf(id: string): Promise<Amphora[]> {
   return rows.split("\n").flatMap((row) => (row ? (JSON.parse(row) as Amphora) : []));
 }
 
+/** A column of the VIP's port in OVN. */
+async function inOvn(id: string, column: string): Promise<string> {
+  const port = await sql(`SELECT port_id FROM octavia.vip WHERE load_balancer_id = '${id}'`);
+  return site.on(
+    site.lab.cloud.hosts[0]!.name,
+    `ovn-sbctl --no-leader-only --bare --columns ${column} find Port_Binding logical_port=${port}`,
+  );
+}
+
 /** OVN knows which port has announced the address last. */
 export async function activeOf(id: string): Promise<Amphora> {
-  const port = await sql(`SELECT port_id FROM octavia.vip WHERE load_balancer_id = '${id}'`);
-  const parent = await site.on(
-    site.lab.cloud.hosts[0]!.name,
-    `ovn-sbctl --no-leader-only --bare --columns virtual_parent find Port_Binding logical_port=${port}`,
-  );
+  const parent = await inOvn(id, "virtual_parent");
   return (await amphoraeOf(id)).find(({ vrrp_port_id }) => vrrp_port_id === parent)!;
+}
+
+/** Those that OVN allows to take the address. */
+export async function eligibleOf(id: string): Promise<Amphora[]> {
+  const options = await inOvn(id, "options");
+  return (await amphoraeOf(id)).filter(({ vrrp_port_id }) => options.includes(vrrp_port_id));
 }
 
 /** With all its parts. */
