@@ -96,7 +96,13 @@ export const amphora: Service = hostStep({
     [`${FOLDER}/amphorae.sql`]: (cloud) =>
       scriptFile(own("amphorae.sql")).replace("@silence", String(60 * cloud.timeFactor)),
     [unitPath("octavia-health-manager")]: (cloud) =>
-      daemon(cloud, "octavia-health-manager", programPath(cloud, "octavia-health-manager")),
+      daemon(
+        cloud,
+        "octavia-health-manager",
+        programPath(cloud, "octavia-health-manager"),
+        // It would wait for ever for a child that the same signal has ended.
+        "KillMode=mixed",
+      ),
     [unitPath("octavia-worker")]: (cloud) =>
       daemon(
         cloud,
