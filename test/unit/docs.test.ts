@@ -114,8 +114,9 @@ test("config.schema.json describes the stack files for editors", (t) => {
   isCurrent(t, "config.schema.json", stackFileSchema("openstack-ha"));
 });
 
-test("docs/topology.svg shows the lab five", (t) => {
-  isCurrent(t, "docs/topology.svg", topologySvg(cloud));
+test("docs/topology.svg shows the default lab", (t) => {
+  const lab = parsedCloud(readStackFile("Pulumi.dev.yaml"), "dev");
+  isCurrent(t, "docs/topology.svg", topologySvg(lab));
 });
 
 test("a table has a row for each service, and cells that are no Markdown of their own", (t) => {
