@@ -35,8 +35,8 @@ test.serial("the dashboard's form offers both providers", async (t) => {
   await page.locator("button ::-p-text(Create Load Balancer)").click();
   for (const algorithm of ["SOURCE_IP_PORT", "ROUND_ROBIN"])
     t.truthy(await page.waitForSelector(`option[label=${algorithm}]`));
-  await page.locator("filter-select[name=flavor] input").click();
-  t.truthy(await page.waitForSelector("td ::-p-text(Ends TLS and reads HTTP)"));
+  const flavors = "filter-select[options='ctrl.flavorOptions']";
+  t.truthy(await page.waitForSelector(`${flavors} ::-p-text(Ends TLS and reads HTTP)`));
 });
 
 test.serial("it ends TLS with a key from Barbican, and sends /api to another pool", async (t) => {
