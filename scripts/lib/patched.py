@@ -99,7 +99,11 @@ RELIES_ON = {
             "store = kwargs.pop('store', None)",
             "constants.LOADBALANCER_ID:",
         ],
-        "octavia/compute/drivers/nova_driver.py": ["class VirtualMachineManager(", "def build(self,", "self.manager = self._nova_client.servers"],
+        "octavia/compute/drivers/nova_driver.py": [
+            "class VirtualMachineManager(",
+            "def build(self,",
+            "self.manager = self._nova_client.servers",
+        ],
         "octavia/controller/worker/v2/tasks/compute_tasks.py": ["self.compute.build(", "server_group_id=server_group_id"],
         "octavia/controller/worker/v2/tasks/network_tasks.py": [
             "class CreateVIPBasePort(",
