@@ -48,7 +48,8 @@ test.before(async () => {
   for (const [{ name, stack, options }, host] of [...HOSTS, ...COMPUTES]) {
     // The images lack the other optional services. The suite tenants runs those.
     const services = options.services ? ["barbican", "heat"] : [];
-    const plan = plans.get(name) ?? (await planOf({ ...options, services }, { stack }));
+    const fewer = { ...options, services, octavia: {} };
+    const plan = plans.get(name) ?? (await planOf(fewer, { stack }));
     plans.set(name, plan);
     const image = await hostImage(plan, host);
     subjects.set(`${name} ${host}`, { plan, host, image });
