@@ -19,7 +19,7 @@ import {
   stopServing,
   underRequests,
 } from "./support/amphora";
-import { loggedIn, open } from "./support/browser";
+import { balancerForm } from "./support/browser";
 import { CONTROLLERS, onControllers, site, sql, until, untilRecovered } from "./support/lab";
 import { member, servers } from "./support/tenant";
 
@@ -30,9 +30,7 @@ test.before(needAmphorae);
 const ids = async (id: string): Promise<string[]> => (await amphoraeOf(id)).map((each) => each.id);
 
 test.serial("the dashboard's form offers both providers", async (t) => {
-  const page = await loggedIn(t);
-  await open(page, "project/load_balancer");
-  await page.locator("button ::-p-text(Create Load Balancer)").click();
+  const page = await balancerForm(t);
   for (const algorithm of ["SOURCE_IP_PORT", "ROUND_ROBIN"])
     t.truthy(await page.waitForSelector(`option[label=${algorithm}]`));
   const flavors = "filter-select[options='ctrl.flavorOptions']";

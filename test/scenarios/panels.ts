@@ -6,7 +6,7 @@ import type { Json } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/util/paths";
 import { dashboardUrl } from "../../components/core/url";
 import { logIn } from "../cloud/dashboard";
-import { loggedIn, newPage, open } from "./support/browser";
+import { balancerForm, loggedIn, newPage, open } from "./support/browser";
 import { need, site, until, withPrivateCa, withServices } from "./support/lab";
 import { ADDED, member } from "./support/tenant";
 
@@ -71,9 +71,7 @@ test.serial(
 );
 
 test.serial("the form for a load balancer offers OVN's algorithm", async (t) => {
-  const page = await loggedIn(t);
-  await open(page, "project/load_balancer");
-  await page.locator("button ::-p-text(Create Load Balancer)").click();
+  const page = await balancerForm(t);
   t.truthy(await page.waitForSelector("option[label=SOURCE_IP_PORT]"));
   t.is(await page.$("option[label=ROUND_ROBIN]"), null);
 });

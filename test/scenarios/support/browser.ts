@@ -8,8 +8,7 @@ import { member } from "./tenant";
 /** The dashboard in a browser, which the end of the test closes. */
 
 export async function newPage(t: ExecutionContext): Promise<Page> {
-  const certificate = site.lab.cloud.tls?.certificate;
-  const browser = await launchBrowser(certificate === undefined ? {} : { certificate });
+  const browser = await launchBrowser({ ...site.lab.cloud.tls });
   t.teardown(() => browser.close());
   const page = await browser.newPage();
   page.setDefaultTimeout(120_000);
@@ -24,3 +23,11 @@ export async function loggedIn(t: ExecutionContext): Promise<Page> {
 
 export const open = (page: Page, panel: string): Promise<unknown> =>
   page.goto(dashboardUrl(site.lab.cloud) + panel, { waitUntil: "networkidle0" });
+
+/** A member's empty form for a new load balancer. */
+export async function balancerForm(t: ExecutionContext): Promise<Page> {
+  const page = await loggedIn(t);
+  await open(page, "project/load_balancer");
+  await page.locator("button ::-p-text(Create Load Balancer)").click();
+  return page;
+}
