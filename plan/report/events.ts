@@ -147,6 +147,10 @@ function removals(
   const machine = changes.find(({ urn }) => urn === deletedWith);
   if (host !== undefined && (gone ? machine?.op === "delete" : machine?.op.includes("replace")))
     return [];
+  if (!gone && isImageOfService(services, change)) {
+    const notice = "nobody: the old one stays until the end of `up`";
+    return [{ what: `the image of ${change.component}`, how: "is replaced", notice }];
+  }
   if (!gone) {
     const reasons = change.replaceReasons.join(", ");
     return [
@@ -191,6 +195,14 @@ function removals(
     ];
   }
   return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
+}
+
+/** `up` builds it, so nothing is lost with it. */
+function isImageOfService(services: readonly Service[], { component, type }: Change): boolean {
+  return (
+    type === "openstack:images/image:Image" &&
+    services.some(({ image, name }) => image !== undefined && name === component)
+  );
 }
 
 /** The service that a deleted resource belongs to, if the cloud loses that service: it leaves Keystone's catalogue. */

@@ -243,6 +243,17 @@ test("a replacement, a deletion, an operation nobody has heard of: each is said 
   }
 });
 
+test("a service's new image loses nothing, and another replaced image does", (t) => {
+  const type = "openstack:images/image:Image";
+  const reportOf = (component: string): string => {
+    const urn = `urn:pulumi:dev::openstack-ha::${type}::${component}-image`;
+    const image = { urn, type, parent: URN + component, inputs: {} };
+    return report({ steps: [{ op: "replace", urn, oldState: image, newState: image }] }, STACK);
+  };
+  t.regex(reportOf("amphora"), /no API call fails.*\n\n.*`the image of amphora` is replaced/);
+  t.regex(reportOf("content"), /something is deleted or replaced/);
+});
+
 /** What the engine plans for a virtual machine, and for a step and a setting that go with it. */
 function machineSteps(op: string): PlanStep[] {
   const urn = "urn:pulumi:dev::openstack-ha::libvirt:index/domain:Domain::libvirt-domain-ctl1";
