@@ -20,6 +20,8 @@ RELIES_ON = {
             "self.driver.spawn(context, instance,",
             "def _prep_resize(self, context, image, instance,",
             "self._prep_resize(context, image, instance,",
+            "self.driver.check_can_live_migrate_destination(ctxt, instance,",
+            "self.network_api.get_instance_nw_info(context, instance)",
             "bdms, recreate,",
             "target_state):",
             *(f"def {verb}_instance(self, context, instance" for verb in VERBS.split()),

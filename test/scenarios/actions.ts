@@ -2,7 +2,15 @@ import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { named, readNote, writeNote } from "../sites/support/site";
 import { until } from "./support/lab";
-import { guests, inServer, member, newImage, shared, testImageLocation } from "./support/tenant";
+import {
+  guests,
+  inServer,
+  member,
+  moves,
+  newImage,
+  shared,
+  testImageLocation,
+} from "./support/tenant";
 
 // A member resizes, shelves and rebuilds a server.
 
@@ -56,7 +64,7 @@ test.serial("Nova passes no location from a user to Glance", async (t) => {
   t.regex(`HTTP ${answer.status} ${await answer.text()}`, refused.message);
 });
 
-test.serial("a running server gets a larger volume, and another port", async (t) => {
+test.serial("a running server gets a larger volume and another port, and moves", async (t) => {
   const [guest, me] = [await server(), await member()];
   await me.shell(`openstack --os-volume-api-version 3.42 volume set --size 2 ${guest.volume}`);
   await until(
@@ -64,12 +72,16 @@ test.serial("a running server gets a larger volume, and another port", async (t)
     async () => Number(await inServer(guest, "cat /sys/block/vdb/size")) === 2 ** 22,
   );
   const ports = `${guest.path}/os-interface`;
+  // With a port on another network, Nova forgets the first one's MTU.
+  await me.shell(`openstack network create second
+openstack subnet create --network second --subnet-range 192.168.98.0/24 --gateway none second`);
   const { port_id: port } = await me.api.post<Json>("compute", ports, "interfaceAttachment", {
-    interfaceAttachment: { net_id: await named(me.api, "networks", "my-network") },
+    interfaceAttachment: { net_id: await named(me.api, "networks", "second") },
   });
   t.like(await me.when("network", `/v2.0/ports/${String(port)}`, "ACTIVE"), {
     device_id: guest.id,
   });
+  t.true(await moves(guest));
   await me.api.remove("compute", `${ports}/${String(port)}`);
   await until(
     "one port",

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Start nova-compute, with four changes for servers (VMs) that move.
+"""Start nova-compute, with five changes for servers (VMs) that move.
 
 A request waits in RabbitMQ until its host is back. By then the server can be on another host. Nova would start it a second time with the
 same disk, record it as stopped, or take its ports and volumes away. Such requests are dropped.
@@ -7,6 +7,8 @@ same disk, record it as stopped, or take its ports and volumes away. Such reques
 Nova boots every server that it evacuates, and then cuts the power of one that has to be stopped. Here that one doesn't boot.
 
 A resize to a host that keeps disks in another way would give the server a new disk from its image. Here that host refuses it.
+
+When a server gets another port, Nova forgets the MTU of its first ones, and its next live migration would end in ERROR. Here the destination asks Neutron.
 
 A live migration whose source dies leaves no second copy: see live_copies.py.
 """
@@ -96,10 +98,26 @@ def refuse_other_disks(manager) -> None:
     manager._prep_resize = prepare_if_alike
 
 
+def recall_mtus(manager) -> None:
+    check = manager.driver.check_can_live_migrate_destination
+
+    def check_with_mtus(context, instance, *more, **arguments):
+        if not all(port["network"].get_meta("mtu") for port in instance.get_network_info()):
+            try:
+                manager.network_api.get_instance_nw_info(context, instance)
+            except Exception as error:
+                # After any other error, Nova would put the server into ERROR.
+                raise exception.MigrationPreCheckError(reason=f"cannot read the server's ports from Neutron: {error}") from error
+        return check(context, instance, *more, **arguments)
+
+    manager.driver.check_can_live_migrate_destination = check_with_mtus
+
+
 def get_guarded_server(target, endpoints, serializer=None):
     manager, *others = endpoints
     keep_stopped(manager)
     refuse_other_disks(manager)
+    recall_mtus(manager)
     return get_server(target, [Endpoint(manager), *others], serializer)
 
 
