@@ -23,12 +23,18 @@ from octavia.db import api as database
 from octavia.db import repositories
 
 
-def wait(seconds: int, done: Callable[[], bool], problem: str) -> None:
+def within(seconds: int, done: Callable[[], bool]) -> bool:
     end = time.monotonic() + seconds
     while not done():
         if time.monotonic() > end:
-            sys.exit(problem)
+            return False
         time.sleep(5)
+    return True
+
+
+def wait(seconds: int, done: Callable[[], bool], problem: str) -> None:
+    if not within(seconds, done):
+        sys.exit(problem)
 
 
 def has_vip(amphora: Any) -> bool:
@@ -61,7 +67,12 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     def others_are_live(old: Any) -> bool:
         return all(each.is_live for each in cloud.amphorae(balancer) if each.id != old.id)
 
+    def all_are_live() -> bool:
+        return all(each.is_live for each in cloud.amphorae(balancer))
+
     rests()
+    # After a new key, their heartbeats return one after the other. Only one that stays silent counts as dead, and goes first.
+    within(heartbeat_seconds, all_are_live)
     while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
         old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
         wait(heartbeat_seconds, partial(others_are_live, old), silent)
@@ -72,7 +83,7 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
         rests()
         if began and state() == "ERROR":
             sys.exit(f"expected a new amphora for the load balancer {balancer}, got ERROR. The others were left alone. {logs}")
-    wait(heartbeat_seconds, lambda: all(each.is_live for each in cloud.amphorae(balancer)), silent)
+    wait(heartbeat_seconds, all_are_live, silent)
 
 
 def main(action: str, *arguments: str) -> None:
