@@ -14,6 +14,9 @@ export const tempest: Tempest = {
       member_role: "member",
       admin_role: "admin",
       test_with_ipv6: false,
+      build_interval: 2,
+      check_interval: 2,
+      lb_build_interval: 2,
     },
     "loadbalancer-feature-enabled": {
       l4_protocol: "TCP",
