@@ -21,7 +21,7 @@ import {
 } from "./support/amphora";
 import { balancerForm } from "./support/browser";
 import { CONTROLLERS, onControllers, site, sql, until, untilRecovered } from "./support/lab";
-import { member, servers } from "./support/tenant";
+import { guests, member, servers } from "./support/tenant";
 
 // A member's load balancer ends TLS, and outlives faults and a new image. Adds Barbican, Octavia and amphorae.
 
@@ -251,6 +251,7 @@ test.serial("without the option, its daemons, port and image are gone", async (t
   const left = await onControllers("ps -eo args; ip -brief link; ss -uln");
   t.notRegex(left.join(), /octavia-health|octavia-worker|amphora_worker|o-hm0|:5555/);
   t.deepEqual(await (await site.admin()).get("image", "/v2/images?tag=amphora", "images"), []);
+  await guests();
   const { id } = await (
     await member()
   ).openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
