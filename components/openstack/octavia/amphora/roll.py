@@ -64,18 +64,15 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     def rests() -> None:
         wait(seconds, lambda: not state().startswith("PENDING"), f"the load balancer {balancer} is still busy after {seconds} s. {logs}")
 
-    def others_are_live(old: Any) -> bool:
-        return all(each.is_live for each in cloud.amphorae(balancer) if each.id != old.id)
-
-    def all_are_live() -> bool:
-        return all(each.is_live for each in cloud.amphorae(balancer))
+    def all_are_live(but: str | None = None) -> bool:
+        return all(each.is_live for each in cloud.amphorae(balancer) if each.id != but)
 
     rests()
     # After a new key, their heartbeats return one after the other. Only one that stays silent counts as dead, and goes first.
     within(heartbeat_seconds, all_are_live)
     while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
         old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
-        wait(heartbeat_seconds, partial(others_are_live, old), silent)
+        wait(heartbeat_seconds, partial(all_are_live, but=old.id), silent)
         if not cloud.has_room(cloud.amphorae(balancer)):
             sys.exit(f"the load balancer {balancer} needs a third compute host. Fix: activate one, then run `./cloud up` again")
         print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
