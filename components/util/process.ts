@@ -7,7 +7,7 @@ import { ROOT } from "./paths";
 
 /** How a program ended, and what it printed. */
 export interface Outcome {
-  /** Null if a signal ended it, such as that of a timeout. */
+  /** Null if a signal ended it, or its timeout. */
   readonly status: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -75,5 +75,7 @@ export async function collect(
     text(child.stderr),
     once(child, "close") as Promise<[number | null]>,
   ]);
-  return { status, stdout, stderr, firstOutput };
+  // ssh catches the signal, and ends as if it had not reached its host.
+  const isLate = options.timeout !== undefined && child.killed;
+  return { status: isLate ? null : status, stdout, stderr, firstOutput };
 }

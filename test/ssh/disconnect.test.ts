@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { collect } from "../../components/util/process";
 import { finish, LIBRARY, step, temporaryFolder, until } from "../unit/support/runner";
 import { keyOf, Machines } from "./support/machines";
 
@@ -19,9 +20,10 @@ async function connected(t: ExecutionContext) {
   await machines.powerOn("host");
   fs.writeFileSync(at("key"), keyOf("deployer").privateKey, { mode: 0o600 });
   fs.writeFileSync(at("known"), `${machines.address("host")} ${keyOf("host").publicKey}\n`);
+  const own = ["-Fnone", `-i${at("key")}`, `-oUserKnownHostsFile=${at("known")}`];
+  const client = [...machines.enter, "ssh", ...own];
   const ssh = (more: readonly string[], command = "") => {
-    const own = ["-Fnone", `-i${at("key")}`, `-oUserKnownHostsFile=${at("known")}`, `-S${at("s")}`];
-    const line = [...machines.enter, "ssh", ...own, ...more, machines.address("host"), command];
+    const line = [...client, `-S${at("s")}`, ...more, machines.address("host"), command];
     const child = spawn("setpriv", ["--pdeathsig", "KILL", ...line]);
     t.teardown(() => child.kill());
     return child;
@@ -34,7 +36,7 @@ async function connected(t: ExecutionContext) {
     return finish(child);
   };
   const isWaiting = (): boolean => machines.runs("host", "disconnect.py");
-  return { at, isWaiting, machines, run, ssh };
+  return { at, client, isWaiting, machines, run, ssh };
 }
 
 test("the result arrives whole, also of a step that fails, and then the connection ends", async (t) => {
@@ -67,4 +69,10 @@ test("a connection stays if the runner is only a part of its command", async (t)
   t.like(await run("changed it", `${RUNNER}; echo more`), { stdout: "changed: it\nmore\n" });
   t.false(isWaiting());
   t.is(machines.connections("host"), 1);
+});
+
+test("a command that takes too long doesn't look like a host that wasn't reached", async (t) => {
+  const { client, machines } = await connected(t);
+  const [program, ...args] = [...client, machines.address("host"), "echo here; sleep 60"];
+  t.like(await collect(program, args, { timeout: 10_000 }), { status: null, stdout: "here\n" });
 });
