@@ -38,6 +38,8 @@ export class HostError extends Error {
 }
 
 const SSH_FAILED = 255;
+/** For the login, and for the runner to end checks that hang. */
+const ANSWER_SECONDS = 20;
 
 /** Whether ssh did not get to the host at all. */
 export function isUnreached(error: unknown): error is HostError {
@@ -66,6 +68,7 @@ export function needHostFiles(stack: string): void {
 
 /**
  * Have a host check documents, all over one connection.
+ * @param limitSeconds For all of them together. Those that aren't done by then differ by an error, and the others keep their results.
  * @throws HostError
  */
 export async function checkOnHost(
@@ -74,11 +77,12 @@ export async function checkOnHost(
   documents: readonly unknown[],
   limitSeconds: number,
 ): Promise<CheckResult[]> {
+  const within = stretched(limitSeconds);
   // 0: all is as planned; 3: something is not, and the answer says what.
   const answer = await onHost(stack, host, `${RUNNER} --check`, {
-    input: JSON.stringify(documents),
+    input: JSON.stringify(documents.map((each) => ({ ...(each as object), within }))),
     good: [0, 3],
-    limitSeconds,
+    limitSeconds: limitSeconds + ANSWER_SECONDS,
   });
   return JSON.parse(answer) as CheckResult[];
 }

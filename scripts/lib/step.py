@@ -10,7 +10,8 @@ filled in here from the host's secrets.
   --only=STEPS apply only these steps of a list, such as nova-compute-configure,nova-compute-start
   --check      change nothing; print the differences as JSON; exit 0 without and 3 with differences. The document may be
                a list, which is checked in parallel. Kinds of differences: file, directory, state (what the script would
-               do), health (the service's check fails), error (the step cannot be checked)
+               do), health (the service's check fails), error (the step cannot be checked). A document with "within" is
+               given up so many seconds after the list has begun, so that those that hang don't cost the others' results
   --bake       apply in an image that is being built, without a service manager
   --secrets    read {"name": {"version": 1, "value": "..."}} and replace the host's secrets
 
@@ -512,6 +513,8 @@ class Step:
         ]
         self.facts += lines("facts")
         error = " ".join(lines("error"))
+        if timed_out and self.check:
+            raise StepError(f"{self.title}: no result after {self.timeout} s" + (f" ({error})" if error else ""))
         if timed_out:
             raise StepError(
                 f"{self.title}: not done after {self.timeout} s ({error or self.last(output)}). "
@@ -676,11 +679,16 @@ def with_shared_texts(document: dict) -> dict:
 
 def check(document):
     """A step that cannot be checked differs by its error."""
+    began = time.monotonic()
 
     def one(each):
         step = None
         try:
             step = Step(each, "check")
+            if "within" in each:
+                step.timeout = min(step.timeout, round(began + each["within"] - time.monotonic()))
+                if step.timeout <= 0:
+                    raise StepError(f"not checked: the host's other checks took all {each['within']} s")
             return step.run()
         except Exception as error:  # pylint: disable=broad-except # one bad document must not hide the others
             where = each.get("step", {})

@@ -496,6 +496,19 @@ test("a list of documents is checked as a list, in its order, and one that fails
   );
 });
 
+test("checks that hang are named within the list's time, and the others keep their results", async (t) => {
+  const r = await room(t);
+  const list = ["true", "sleep 99", "sleep 99", "sleep 99", "sleep 99", "true"];
+  const { stdout } = await r.check(
+    list.map((script, i) => ({ ...step({ step: { service: `s${i}` }, script }), within: 6 })),
+  );
+  const said = (JSON.parse(stdout) as Checked[]).map(({ differences }) => differences[0]?.found);
+  t.is(said[0], undefined);
+  for (const i of [1, 2, 3, 4])
+    t.regex(said[i]!, new RegExp(`^s${i} configure on ctl1: no result after [1-6] s$`));
+  t.is(said[5], "not checked: the host's other checks took all 6 s");
+});
+
 test("a check that cannot be done still says what it had found", async (t) => {
   const r = await room(t);
   const document = step({
