@@ -66,7 +66,9 @@ export const mariadb: Service = {
     tcp(
       CHECK_PORT,
       "health check",
-      inClear("it only says whether the member is synced, and takes no input"),
+      inClear(
+        "it only says whether the member is synced, or at the internal VIP whether HAProxy reaches the writer. It takes no input",
+      ),
     ),
   ],
   frontends: [

@@ -30,13 +30,18 @@ export async function socketsOf({ cloud, stack }: Lab, host: HostConfig) {
     ...each.ports,
     ...metricsPorts(cloud, each),
   ]);
+  const checkPorts = servicesOf(cloud, host)
+    .flatMap(({ frontends = [] }) => frontends)
+    .flatMap(({ checkPort, singleWriter }) => (singleWriter ? [checkPort] : []));
   const listed = await onHost(stack, host, "ss -Hlntu", { limitSeconds: 30 });
   const all = [...listed.matchAll(/^(\w+)(?:\s+\S+){3}\s+(\S+):(\d+) /gm)].map(
     ([, protocol, address, number]) => {
       const kind = (): string => {
         if (/^(127\.|\[::1\])/.test(address!)) return "(loopback)";
         if (address === cloud.vips.public) return "(public)";
-        if (address === cloud.vips.internal) return BY_PORT[Number(number)] ?? "token";
+        // At the port of the database's check, HAProxy says whether it reaches the writer.
+        if (address === cloud.vips.internal && !checkPorts.includes(Number(number)))
+          return BY_PORT[Number(number)] ?? "token";
         const found = ports.find((each) => {
           const first = each.protection.by === "proxy" ? proxyPort(each.port) : each.port;
           return (
