@@ -1,6 +1,6 @@
 module openstack-ha/toolchain/plugin-command
 
-go 1.25
+go 1.27
 
 require (
 	github.com/gobwas/glob v0.2.3

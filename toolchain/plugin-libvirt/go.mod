@@ -1,6 +1,6 @@
 module openstack-ha/toolchain/plugin-libvirt
 
-go 1.23
+go 1.27
 
 require (
 	github.com/dmacvicar/terraform-provider-libvirt v0.8.3

@@ -1,6 +1,6 @@
 module openstack-ha/toolchain/plugin-openstack
 
-go 1.23
+go 1.27
 
 require (
 	github.com/pulumi/pulumi-terraform-bridge/v3 v3.102.0

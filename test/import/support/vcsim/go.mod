@@ -1,6 +1,6 @@
 module vcsim
 
-go 1.25.0
+go 1.27
 
 require github.com/vmware/govmomi v0.56.2
 
