@@ -78,7 +78,7 @@ def dashboard(site: Path) -> None:
         link(own / "local" / name, f"/etc/openstack-dashboard/{name}")
     for policies in {file.parent for file in site.glob("*/conf/*_policy.yaml")} - {own / "conf"}:
         shutil.copytree(policies, own / "conf", dirs_exist_ok=True)
-    run("use Python 3.10 or newer", sys.executable, "-B", "-c", TRANSLATE, site)
+    run("use Python 3.15 or newer", sys.executable, "-B", "-c", TRANSLATE, site)
 
 
 def answer_sooner(site: Path) -> None:
