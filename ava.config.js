@@ -7,7 +7,7 @@ const isLong = (file) => /\/(unit\/program|engine\/released)\.test\.ts$/.test(fi
 // CommonJS, as the program itself runs: tsx compiles on load, so a test never sees stale output.
 module.exports = {
   files: ["test/**/*.test.ts", "toolchain/test/**/*.test.ts"],
-  extensions: { ts: "commonjs" },
+  extensions: ["ts"],
   nodeArguments: ["register", "time"].map((name) => `--require=${__dirname}/test/ava/${name}.js`),
   // AVA's 10 s idle limit reads as a failure on a loaded machine.
   timeout: "5m",

@@ -66,6 +66,8 @@ module.exports = tseslint.config(
       "@typescript-eslint/non-nullable-type-assertion-style": "off",
       "@typescript-eslint/prefer-regexp-exec": "off",
       "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
+      // An annotation states the intent, also where TypeScript would infer the same.
+      "@typescript-eslint/no-unnecessary-type-annotations": "off",
       // Pulumi resources are made for their effect on the graph.
       "no-new": "off",
       "@typescript-eslint/no-unused-vars": ["error", { argsIgnorePattern: "^_" }],

@@ -27,10 +27,10 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
-          node-version: "22"
+          node-version: "26"
       - uses: pulumi/actions@8582a9e8cc630786854029b4e09281acd6794b58 # v6.6.1
         with:
-          pulumi-version: "3.250.0"
+          pulumi-version: "3.280.0"
       - name: Packages of the change, and of its base
         env:
           BASE: ${{ github.event.pull_request.base.sha }}

@@ -11,7 +11,6 @@ import {
   networkNames,
 } from "../config";
 import { HYPERVISOR_IS_ON } from "../config/libvirt";
-import type { Secrets } from "../secrets";
 import { versionInSeed } from "../secrets/versions";
 import { readScript, scriptFile, sortedJson } from "../core/document";
 import { base } from "./base/base";
@@ -319,10 +318,7 @@ export function hypervisorOf(cloud: Cloud, host: Pick<HostConfig, "failureDomain
 /** What is planned of a host, for scripts/vm/host and for reviewers. */
 export type HostSpec = ReturnType<typeof hostSpec>;
 
-export function hostSpec(
-  { cloud }: { cloud: Cloud; secrets: Pick<Secrets, "ref"> },
-  host: HostConfig,
-) {
+export function hostSpec({ cloud }: { cloud: Cloud }, host: HostConfig) {
   const { sizes, storeDiskGiB, pool } = cloud.libvirt;
   const { name, uri, kvm } = hypervisorOf(cloud, host);
   const roleSizes = host.roles.map((role) => sizes[role]);

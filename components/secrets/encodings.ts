@@ -127,8 +127,7 @@ export function tlsKey(key: DerivationKey): string {
   };
   return crypto
     .createPrivateKey({ key: jwk, format: "jwk" })
-    .export({ format: "pem", type: "pkcs8" })
-    .toString();
+    .export({ format: "pem", type: "pkcs8" });
 }
 
 /** FIPS 186-5 (SP 800-186, 3.2.1.3). */

@@ -1,8 +1,13 @@
 import { createHash, createPrivateKey, createPublicKey } from "node:crypto";
 import { isIPv4 } from "node:net";
-import { p256 } from "@noble/curves/nist";
+/* eslint-disable @typescript-eslint/ban-ts-comment -- A project's tsc checks this file too. With `module: node16`, it refuses to require an ES module. */
+// @ts-ignore
+import { p256 } from "@noble/curves/nist.js";
+// @ts-ignore
 import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
+// @ts-ignore
 import * as x509 from "@peculiar/asn1-x509";
+/* eslint-enable @typescript-eslint/ban-ts-comment */
 
 /** Certificates without chance or clock: the same input gives the same text (RFC 6979). A change here changes those of deployed clouds. */
 
@@ -83,13 +88,14 @@ function sign(
   );
   const signature = p256.sign(der(tbsCertificate), scalar, {
     extraEntropy: false,
+    format: "der",
     lowS: true,
     prehash: true,
   });
   const certificate = new x509.Certificate({
     tbsCertificate,
     signatureAlgorithm: ECDSA_WITH_SHA256,
-    signatureValue: Uint8Array.from(signature.toBytes("der")).buffer,
+    signatureValue: Uint8Array.from(signature).buffer,
   });
   const body = der(certificate)
     .toString("base64")

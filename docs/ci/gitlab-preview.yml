@@ -6,7 +6,7 @@
 # branches do not get it: where it is missing, the report stays an artefact.
 preview:
   stage: review
-  image: node:22-bookworm
+  image: node:26-trixie
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   parallel:
@@ -15,7 +15,7 @@ preview:
       - STACK: [dev, controllers, segregated]
   variables:
     GIT_DEPTH: "0"
-    PULUMI_VERSION: "3.250.0"
+    PULUMI_VERSION: "3.280.0"
   script:
     - curl -fsSL https://get.pulumi.com | sh -s -- --version "$PULUMI_VERSION"
     - export PATH="$HOME/.pulumi/bin:$PATH"

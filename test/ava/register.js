@@ -11,4 +11,5 @@ Module._extensions[".js"] = (module, file) => hooksFor(file).load(module, file);
 Module._resolveFilename = (request, parent, ...rest) =>
   hooksFor(parent?.filename).resolve.call(Module, request, parent, ...rest);
 
+require("./commonjs.js");
 require("./lazy-sdk.js");

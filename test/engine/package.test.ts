@@ -48,6 +48,8 @@ test("the guide's program has the right types, and its server waits for the clou
   site.write("arguments.ts", programOfGuide("Pass the options as arguments"));
   site.write("web-key.pub", "ssh-ed25519 AAAA");
   await site.run(`${PACKAGE}/node_modules/.bin/tsc`);
+  // As in the tsconfig.json of projects from before 0.5.0.
+  await site.run(`${PACKAGE}/node_modules/.bin/tsc --module node16 --target es2022`);
   const text = await site.run(`${PREVIEW} --json`);
   const states = new Map(parsePlan(text).steps.map(({ urn, newState }) => [nameOf(urn), newState]));
   const awaited = states.get("admin")!.dependencies!.map(nameOf);

@@ -6,8 +6,12 @@ const place = (file) => names.indexOf(path.basename(file, ".ts"));
 
 module.exports = {
   files: names.map((name) => `test/scenarios/${name}.ts`),
-  extensions: { ts: "commonjs" },
-  nodeArguments: ["--require=tsx/cjs", `--require=${path.join(__dirname, "support/enter.js")}`],
+  extensions: ["ts"],
+  nodeArguments: [
+    "tsx/cjs",
+    `${__dirname}/../ava/commonjs.js`,
+    `${__dirname}/support/enter.js`,
+  ].map((file) => `--require=${file}`),
   // A thread can't change its working directory.
   workerThreads: false,
   concurrency: 1,

@@ -174,8 +174,8 @@ function hostsOf(options: Options): { name: string; id: number; roles: string[] 
   return options.hosts as never;
 }
 
-test("property: a doubled id is always found, alone, wherever it is", (t) => {
-  fc.assert(
+test("property: a doubled id is always found, alone, wherever it is", async (t) => {
+  await fc.assert(
     fc.property(anyCloud, fc.nat(), fc.nat(), (options, a, b) => {
       const hosts = hostsOf(options);
       const first = a % hosts.length;
@@ -189,8 +189,8 @@ test("property: a doubled id is always found, alone, wherever it is", (t) => {
   );
 });
 
-test("property: a VIP on a host is always found", (t) => {
-  fc.assert(
+test("property: a VIP on a host is always found", async (t) => {
+  await fc.assert(
     fc.property(anyCloud, fc.nat(), fc.boolean(), (options, n, internal) => {
       const cloud = parsedCloud(options, "dev");
       const network: NetworkName = internal ? "management" : "external";
@@ -219,8 +219,8 @@ function remarks(options: Options): readonly string[] {
       ).warnings.filter((line) => line.startsWith("openstack-ha:hosts:"));
 }
 
-test("property: one controller fewer or more is always an error or a warning", (t) => {
-  fc.assert(
+test("property: one controller fewer or more is always an error or a warning", async (t) => {
+  await fc.assert(
     fc.property(anyCloud, fc.boolean(), (options, more) => {
       const hosts = hostsOf(options);
       const controller = hosts.find(({ roles }) => roles.includes("controller"))!;
@@ -239,9 +239,9 @@ test("property: one controller fewer or more is always an error or a warning", (
   );
 });
 
-test("property: where servers run, a host too few for packets or disks is always an error or a warning", (t) => {
+test("property: where servers run, a host too few for packets or disks is always an error or a warning", async (t) => {
   const LEAST = { network: 2, storage: 3 } as const;
-  fc.assert(
+  await fc.assert(
     fc.property(anyCloud, fc.constantFrom("network", "storage"), (options, role) => {
       const hosts = hostsOf(options);
       fc.pre(hosts.some(({ roles }) => roles.includes("compute")));

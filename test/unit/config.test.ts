@@ -440,7 +440,7 @@ test("every option is described, and a default in words is the default in fact",
         const said = /Default(?: in the lab)?:? ([^\s,]+?)[.,:;]?(?=[\s,]|$)/.exec(
           description,
         )?.[1];
-        t.is(said, String(node.default as string | number | boolean), path);
+        t.is(said, String(node.default), path);
       }
     }
     for (const [name, inner] of Object.entries(node.properties ?? {})) {
@@ -582,8 +582,8 @@ function hostsOf(options: Options): { name: string; id: number; roles: string[] 
   return options.hosts as never;
 }
 
-test("property: a valid cloud is accepted, and every address of a network has one owner", (t) => {
-  fc.assert(
+test("property: a valid cloud is accepted, and every address of a network has one owner", async (t) => {
+  await fc.assert(
     fc.property(anyCloud, (options) => {
       const cloud: Cloud = parsedCloud(options, "dev");
       for (const network of networkNames) {
@@ -608,8 +608,8 @@ test("property: a valid cloud is accepted, and every address of a network has on
 const reversed = (options: Options): Options =>
   Object.fromEntries(Object.entries(options).reverse());
 
-test("property: the order of the hosts, and of the options, changes nothing", (t) => {
-  fc.assert(
+test("property: the order of the hosts, and of the options, changes nothing", async (t) => {
+  await fc.assert(
     fc.property(anyCloud, (options) => {
       const turned = reversed(options);
       for (const block of ["networks", "vips"]) turned[block] = reversed(options[block] as Options);
@@ -620,9 +620,9 @@ test("property: the order of the hosts, and of the options, changes nothing", (t
   );
 });
 
-test("property: whatever is written, the answer is a list of mistakes and never a crash", (t) => {
+test("property: whatever is written, the answer is a list of mistakes and never a crash", async (t) => {
   const options = validOptions();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.anything(),
@@ -658,8 +658,8 @@ test("property: whatever is written, the answer is a list of mistakes and never 
 
 // ---- IPv4 and spelling ----------------------------------------------------------------------------------------
 
-test("property: an address survives being a number", (t) => {
-  fc.assert(fc.property(fc.ipV4(), (text) => formatAddress(parseAddress(text)!) === text));
+test("property: an address survives being a number", async (t) => {
+  await fc.assert(fc.property(fc.ipV4(), (text) => formatAddress(parseAddress(text)!) === text));
   t.pass();
 });
 

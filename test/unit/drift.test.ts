@@ -346,12 +346,12 @@ test("names choose among what has drifted, also what would not be run by itself"
   });
 });
 
-test("whatever has drifted, a plan has no more than that and what starts it, each once and in the state's order", (t) => {
+test("whatever has drifted, a plan has no more than that and what starts it, each once and in the state's order", async (t) => {
   const kinds = ["file", "directory", "state", "health", "error", "answer"] as const;
   const some = fc.array(
     fc.tuple(fc.constantFrom(...STEPS.map(({ name }) => name)), fc.constantFrom(...kinds)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(some, (pairs) => {
       const found = pairs.map(([name, kind]) => finding(name, kind));
       const plan = planOf(found);

@@ -27,12 +27,12 @@ class Model {
   }
 }
 
-test("after any series of broken updates, one that succeeds leaves the host as planned, and the next does nothing", (t) => {
+test("after any series of broken updates, one that succeeds leaves the host as planned, and the next does nothing", async (t) => {
   const document = fc.constantFrom("a", "b", "c");
   const updates = fc.array(
     fc.tuple(document, fc.constantFrom("before the step", "in the step", "success")),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(updates, document, (earlier, last) => {
       const model = new Model();
       for (const [stdin, end] of earlier) model.up(stdin, end);

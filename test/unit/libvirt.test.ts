@@ -14,8 +14,6 @@ import { inspect, planOf, stepsOf, type Planned } from "./support/plan";
 // Hosts as virtual machines: where they stand, what may change, and what fencing is told. The provider and libvirt itself
 // are tried in test/libvirt/.
 
-const secrets = { ref: (name: string) => ({ name, version: 1 }) };
-
 function options(changes: Options = {}): Options {
   const all = structuredClone(readStackFile("Pulumi.libvirt.yaml"));
   for (const [option, value] of Object.entries(changes)) set(all, option, value);
@@ -28,7 +26,7 @@ function cloudOf(changes: Options = {}): Cloud {
 
 function specOf(changes: Options = {}): HostSpec {
   const cloud = cloudOf(changes);
-  return hostSpec({ cloud, secrets }, cloud.hosts[0]!);
+  return hostSpec({ cloud }, cloud.hosts[0]!);
 }
 
 const BRIDGES = { management: "br0", tunnel: "br1", storage: "br2", external: "br3" };
@@ -140,7 +138,7 @@ test("a host has the memory of all its roles, and the most of the rest", (t) => 
 
 test("MAC addresses are unicast, our own, and each one port's", (t) => {
   const macs = cloudOf(THREE).hosts.flatMap((host) => {
-    const { network } = hostSpec({ cloud: cloudOf(THREE), secrets }, host) as HostSpec & {
+    const { network } = hostSpec({ cloud: cloudOf(THREE) }, host) as HostSpec & {
       network: { ethernets: Record<string, { match: { macaddress: string } }> };
     };
     return Object.values(network.ethernets).map(({ match }) => match.macaddress);
@@ -197,11 +195,11 @@ test("a rebuild takes what a first boot can, and never the disk in the store", (
   );
 });
 
-test("sizes: more is never refused, less of a disk always", (t) => {
+test("sizes: more is never refused, less of a disk always", async (t) => {
   const gib = fc.integer({ min: 3, max: 1000 });
   const spec = specOf(THREE);
   const withDisks = (vda: number, sda: number): HostSpec => ({ ...spec, disksGiB: { vda, sda } });
-  fc.assert(
+  await fc.assert(
     fc.property(
       gib,
       gib,

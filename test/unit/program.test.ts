@@ -942,7 +942,7 @@ test.serial(
         (value) => !value.includes("\n"),
       );
     await fc.assert(
-      fc.asyncProperty(anyOptions, async (options) => {
+      fc.property(anyOptions, async (options) => {
         const plan = await planOf(options, { preview: true });
         const cloud = cloudOf({ name: "any", stack: "dev", options });
         const names = plan.resources.map(({ name }) => name);

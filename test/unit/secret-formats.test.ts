@@ -17,7 +17,7 @@ function hkdf({ seed, stack, name, version }: DerivationKey, length: number): Bu
   return crypto.createHmac("sha256", extracted).update(`${info}\x01`).digest().subarray(0, length);
 }
 
-test("property: seed, stack, name and version all count", (t) => {
+test("property: seed, stack, name and version all count", async (t) => {
   const part = fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/);
   const keys = fc.record({
     seed: fc.string({ minLength: 32, maxLength: 64 }),
@@ -25,7 +25,7 @@ test("property: seed, stack, name and version all count", (t) => {
     name: part,
     version: fc.integer({ min: 1, max: 99 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, fc.constantFrom("seed", "stack", "name", "version"), (a, b, field) => {
       fc.pre(a[field] !== b[field]);
       return (

@@ -75,8 +75,8 @@ test("these are the values of this seed: a change here rotates every secret of e
   t.is(cephxKey({ ...key, name: "ceph-admin" }), "AQAAAAAAAAAAABAAaSf0ZdNniXPOybchwBWo/A==");
 });
 
-test("property: a password has the length asked for, of letters and digits alone", (t) => {
-  fc.assert(
+test("property: a password has the length asked for, of letters and digits alone", async (t) => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 1, max: 600 }), (version, length) =>
       new RegExp(`^[A-Za-z0-9]{${length}}$`).test(password({ ...key, version }, length)),
     ),
@@ -125,8 +125,8 @@ test("a key repository is what Keystone 27.1 leaves after fernet_setup and each 
   }
 });
 
-test("property: the staged key is the next primary one, and tokens outlive maxActiveKeys - 2 rotations", (t) => {
-  fc.assert(
+test("property: the staged key is the next primary one, and tokens outlive maxActiveKeys - 2 rotations", async (t) => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 1000 }),
       fc.integer({ min: 3, max: 20 }),
@@ -322,7 +322,7 @@ test.serial("a secret that is not in the catalogue is a mistake of the program",
     t.throws(() => secrets.ref(name), { message: /there is no secret/ }, name);
   }
   for (const name of ["keystone-db", "ceph-admin", "ssh-known-ctl1"]) {
-    t.throws(() => secrets.publicKey(name as never), { message: /not a key pair/ }, name);
+    t.throws(() => secrets.publicKey(name), { message: /not a key pair/ }, name);
   }
 });
 

@@ -94,7 +94,7 @@ const PLACES: Record<string, (text: string) => unknown> = {
 };
 
 for (const [place, value] of Object.entries(PLACES))
-  test(`any text in ${place} is refused, or adds no line, script or secret on a host`, (t) => {
+  test(`any text in ${place} is refused, or adds no line, script or secret on a host`, async (t) => {
     const shapeWith = (text: string) => {
       const options = structuredClone(BASE);
       set(options, place, value(text));
@@ -109,12 +109,12 @@ for (const [place, value] of Object.entries(PLACES))
         return error instanceof ConfigError;
       }
     };
-    fc.assert(fc.property(hostile, holds), { ...SEEDED, numRuns: 40 });
+    await fc.assert(fc.property(hostile, holds), { ...SEEDED, numRuns: 40 });
     t.true(accepted > 0);
   });
 
-test("a shell gets any quoted text as it is", (t) => {
-  const texts = fc.sample(hostile, { ...SEEDED, numRuns: 500 });
+test("a shell gets any quoted text as it is", async (t) => {
+  const texts = await fc.sample(hostile, { ...SEEDED, numRuns: 500 });
   t.is(
     execFileSync("sh", {
       encoding: "utf8",
@@ -124,8 +124,8 @@ test("a shell gets any quoted text as it is", (t) => {
   );
 });
 
-test("in a report, no text ends its cell, its code or its block, or begins a tag", (t) => {
-  for (const text of fc.sample(hostile, { ...SEEDED, numRuns: 500 })) {
+test("in a report, no text ends its cell, its code or its block, or begins a tag", async (t) => {
+  for (const text of await fc.sample(hostile, { ...SEEDED, numRuns: 500 })) {
     t.notRegex(html(text).replace(/&#\d+;/g, ""), /[\p{C}<>[\]|`@\\&]/u);
     t.notRegex(code(text), /\p{C}|(?<!\\)\|/u);
     for (const shown of [code(text), fenced([text], "diff")])
