@@ -5,7 +5,7 @@ const plain = { load: Module._extensions[".js"], resolve: Module._resolveFilenam
 require("tsx/cjs");
 const tsx = { load: Module._extensions[".js"], resolve: Module._resolveFilename };
 
-// tsx would search every JavaScript file of every package for ES module syntax.
+// tsx would search every JavaScript file of every package for ES module syntax, and would load AVA a second time.
 const hooksFor = (file) => (/\/node_modules\/.*\.c?js$/.test(file ?? "") ? plain : tsx);
 Module._extensions[".js"] = (module, file) => hooksFor(file).load(module, file);
 Module._resolveFilename = (request, parent, ...rest) =>

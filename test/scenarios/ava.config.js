@@ -7,11 +7,9 @@ const place = (file) => names.indexOf(path.basename(file, ".ts"));
 module.exports = {
   files: names.map((name) => `test/scenarios/${name}.ts`),
   extensions: ["ts"],
-  nodeArguments: [
-    "tsx/cjs",
-    `${__dirname}/../ava/commonjs.js`,
-    `${__dirname}/support/enter.js`,
-  ].map((file) => `--require=${file}`),
+  nodeArguments: ["../ava/register.js", "support/enter.js"].map(
+    (file) => `--require=${path.join(__dirname, file)}`,
+  ),
   // A thread can't change its working directory.
   workerThreads: false,
   concurrency: 1,
