@@ -440,7 +440,11 @@ test("every option is described, and a default in words is the default in fact",
         const said = /Default(?: in the lab)?:? ([^\s,]+?)[.,:;]?(?=[\s,]|$)/.exec(
           description,
         )?.[1];
-        t.is(said, String(node.default), path);
+        t.is(
+          said,
+          typeof node.default === "string" ? node.default : JSON.stringify(node.default),
+          path,
+        );
       }
     }
     for (const [name, inner] of Object.entries(node.properties ?? {})) {
