@@ -60,6 +60,20 @@ test.serial(
   },
 );
 
+test.serial("two imports convert servers with the same id at once", async (t) => {
+  const arrived = scratch(t)("");
+  fs.chmodSync(arrived, 0o777);
+  converters(
+    t,
+    `touch "${arrived}/\${PWD##*/}"
+timeout 60 sh -c 'until [ $(ls ${arrived} | wc -l) = 2 ]; do sleep 0.1; done'`,
+  );
+  const imports = [await start(t), await start(t)];
+  for (const { plan } of imports) Object.assign(plan.projects[0]!.servers[0]!, { id: "vm-1" });
+  await Promise.all(imports.map(({ plan, world }) => world.run(plan)));
+  for (const { world } of imports) t.is(world.cloud.all("volumes").length, 2);
+});
+
 test.serial("a converter's complaint is the error, and no volume is created", async (t) => {
   converters(
     t,

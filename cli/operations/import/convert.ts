@@ -94,7 +94,8 @@ export async function convert(
   disks: readonly LocalDisk[],
   results: readonly string[],
 ): Promise<void> {
-  const prefix = `openstack-ha-import-${digest(process.getuid!(), server.id)}-`;
+  // Two sources can have the same id, so the name also depends on where the results go.
+  const prefix = `openstack-ha-import-${digest(process.getuid!(), server.id, path.dirname(results[0]!))}-`;
   // A killed conversion leaves its folder.
   for (const name of fs.readdirSync(SCRATCH).filter((each) => each.startsWith(prefix)))
     fs.rmSync(path.join(SCRATCH, name), { recursive: true });
