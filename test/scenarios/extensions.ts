@@ -43,8 +43,8 @@ test.serial("a changed option names its restarts, and takes effect", async (t) =
 });
 
 test.serial("a member runs a workflow with the stock client", async (t) => {
-  await site.on("ctl1", "apt-get -qq install python3-mistralclient");
   const member = await Member.create(site);
+  await member.installClient("mistral");
   await member.shell(`echo '${WORKFLOW}' >greet.yaml; openstack workflow create greet.yaml`);
   const { ID: id } = await member.openstack("workflow execution create greet");
   await member.when("workflowv2", `/executions/${String(id)}`, "SUCCESS", "state");

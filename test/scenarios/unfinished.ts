@@ -115,6 +115,7 @@ test.serial(
 test.serial("a load balancer and a share whose creation was lost can be deleted", async (t) => {
   const me = await member();
   await guests();
+  await me.installClient("octavia");
   const balancer = await me.openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
   const share = await me.openstack("share create --wait CEPHFS 1");
   await onHost(

@@ -65,6 +65,11 @@ export OS_CACERT=$PWD/ca AWS_CA_BUNDLE=$PWD/ca
     );
   }
 
+  /** For a plugin of the client that no service has brought along. */
+  async installClient(service: string): Promise<void> {
+    await this.shell(`apt-get -qq install python3-${service}client`);
+  }
+
   async openstack(command: string): Promise<Json & Thing> {
     return JSON.parse(await this.shell(`openstack ${command} -f json`)) as Json & Thing;
   }

@@ -67,6 +67,7 @@ export async function dnsName(name: string): Promise<Works> {
 /** Over the SSH of two servers. */
 export async function loadBalancer(name: string): Promise<Works> {
   const [both, me] = [await servers(), await member()];
+  await me.installClient("octavia");
   const create = (what: string, options: string): Promise<Json> =>
     me.openstack(`loadbalancer ${what} create --wait --name ${name} ${options}`);
   const { vip_port_id: port } = await create("", "--vip-subnet-id my-subnet");
