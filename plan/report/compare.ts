@@ -23,8 +23,11 @@ export function compare(before: Planned, after: Planned): Plan {
     const oldState = old.get(identity(urn));
     if (!oldState || !step.newState) return step;
     const was = before.inputs.get(oldState.urn) ?? {};
-    const is = settled(after.inputs.get(urn), was);
-    const newState = { ...step.newState, inputs: settled(step.newState.inputs, oldState.inputs) };
+    // Only the step has this list: newer engines leave it out of a saved plan.
+    const chosen = (step.newState.inputs?.__defaults ?? []) as string[];
+    const is = settled(chosen, after.inputs.get(urn), was);
+    const inputs = settled(chosen, step.newState.inputs, oldState.inputs);
+    const newState = { ...step.newState, inputs };
     const diffReasons = Object.keys({ ...was, ...is }).filter(
       (input) =>
         !isDeepStrictEqual(was[input], is[input]) ||
@@ -48,9 +51,9 @@ export function compare(before: Planned, after: Planned): Plan {
 }
 
 /** Pulumi keeps what a provider once chose, such as a name with a random end. */
-function settled(inputs: Inputs = {}, old: Inputs = {}): Inputs {
-  const chosen = ((inputs.__defaults ?? []) as string[]).filter((input) => input in old);
-  return { ...inputs, ...Object.fromEntries(chosen.map((input) => [input, old[input]])) };
+function settled(chosen: readonly string[], inputs: Inputs = {}, old: Inputs = {}): Inputs {
+  const kept = chosen.filter((input) => input in old);
+  return { ...inputs, ...Object.fromEntries(kept.map((input) => [input, old[input]])) };
 }
 
 interface Property {
