@@ -21,7 +21,14 @@ import type { ServiceComponent } from "./engine/component";
 import { type Deployed, Deployment } from "./engine/deploy";
 import { Journal } from "./core/journal";
 import { outputs } from "./engine/outputs";
-import { currentState, failAtEnd, forOperator, hasEngine, whenInterrupted } from "./core/runtime";
+import {
+  currentState,
+  deleteOnlyAfter,
+  failAtEnd,
+  forOperator,
+  hasEngine,
+  whenInterrupted,
+} from "./core/runtime";
 import { CLOUD, type State } from "./core/state";
 import { Guards } from "./guards";
 import { withoutSkippedUpdate } from "./guards/due-updates";
@@ -177,6 +184,8 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       pulumi.output(planned).apply(resolve),
     );
     await guards.beforeSteps(values, texts.size > 0);
+    // Not `stdout`: a new step that `--target` leaves out has none either, but it keeps its inputs.
+    deleteOnlyAfter(pulumi.all(commands.map(({ create }) => create)));
     // The output of a step that failed, or waited for one that did, is unknown, and then this doesn't run.
     pulumi
       .all([

@@ -54,6 +54,9 @@ export function pulumi(args: readonly string[], input = "", place: Place = {}): 
 /** Pulumi's message, with what to do if this project knows. */
 export function withFix(message: string): string {
   if (message.includes(NO_STACK)) return `${message}. Fix: if the stack is new, run ./cloud up`;
+  // The rest is Go's stack.
+  if (message.includes("encountered a snapshot integrity error"))
+    return `${/^Read Error: +(.*)/m.exec(message)?.[1] ?? message}. Fix: ./cloud pulumi state repair --yes`;
   return message.includes("unable to read PULUMI_CONFIG_PASSPHRASE_FILE")
     ? `${message}. Fix: put the stack's passphrase there, or set PULUMI_CONFIG_PASSPHRASE`
     : message;

@@ -36,6 +36,19 @@ export async function failAtEnd(error: unknown): Promise<void> {
   await pulumi.log.error(error instanceof Error ? error.message : String(error));
 }
 
+/**
+ * Fails the program unless this output becomes known, because Pulumi deletes nothing after a program that has failed.
+ *
+ * With `--continue-on-error`, it would otherwise delete what a skipped resource still depends on, and then refuse its own state.
+ * It would also forget a removed service whose daemons were not stopped.
+ */
+export function deleteOnlyAfter(success: pulumi.Output<unknown>): void {
+  // The engine has reported the failure. Pulumi's own listener runs last, and reads the code.
+  const fail = (): void => void (process.exitCode = LOGGED);
+  process.once("beforeExit", fail);
+  success.apply(() => process.off("beforeExit", fail));
+}
+
 /** Prints a line if Pulumi ends the program, as it does at Ctrl-C. */
 export function whenInterrupted(line: string): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -186,6 +186,27 @@ test.serial("a step that failed runs again if its change is taken back", async (
   t.deepEqual(world.received(), []);
 });
 
+test.serial("after a failed step nothing is deleted, and the next update finishes", async (t) => {
+  const applied = structuredClone(options);
+  set(applied, "haproxy.interMs", 1000);
+  const ofTime = async (): Promise<string[]> =>
+    (await state()).map(({ urn }) => nameOf(urn)).filter((name) => name.startsWith("time-"));
+  const added = await up({ ...applied, time: { enabled: true, servers: ["10.81.0.1"] } });
+  t.is(added.status, 0, added.stdout + added.stderr);
+  const before = await ofTime();
+  t.true(before.includes("time-install-ctl1"));
+
+  world.order("fail", "time-stop-ctl1");
+  t.is((await up(applied, "--continue-on-error")).status, 1);
+  const stopped = ["time-stop-ctl2", "time-stop-ctl3"];
+  t.deepEqual((await ofTime()).sort(), [...before, ...stopped].sort());
+
+  const rest = await up(applied, "--continue-on-error");
+  t.is(rest.status, 0, rest.stdout + rest.stderr);
+  t.deepEqual((await ofTime()).sort(), ["time-stop-ctl1", ...stopped]);
+  world.received();
+});
+
 test.serial(
   "a secret in a new version is brought, and those that use it run again, each once",
   async (t) => {
