@@ -12,11 +12,11 @@ export const OUTSIDE = { name: "cmp2", address: address("management", 22) };
 
 /** Two more compute hosts, monitoring, time servers and backups. */
 export async function needProduction(): Promise<void> {
-  // Five hosts don't fit into 24 GiB with all optional services.
+  // Five hosts don't fit into 24 GiB with all optional services, and `up` wants the memory before its first step.
   const services = optionalServicesOn().filter((name) => !ADDED.includes(name));
+  if (services.length < optionalServicesOn().length) await need({ services });
   await need({
     ...withComputeHosts(2),
-    ...(services.length < optionalServicesOn().length && { services }),
     "monitoring.enabled": true,
     // Nothing answers there, so the controllers agree on a time.
     time: { enabled: true, servers: [OUTSIDE.address] },
