@@ -9,7 +9,8 @@ file() { printf '\n%s %s\n' "$MARK" "$1"; }
 show() {
   command -v "$1" >/dev/null || return 0
   printf '\n$ %s\n' "$*"
-  timeout 30 "$@" 2>&1 </dev/null
+  # A pipe of its own: Ceph makes its standard error non-blocking, and all later writes to a full pipe would fail.
+  timeout 30 "$@" 2>&1 </dev/null | cat
 }
 
 file versions.txt
