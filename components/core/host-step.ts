@@ -61,6 +61,8 @@ export interface HostStepArgs {
   readonly image?: (cloud: Cloud) => ServiceImage;
   /** A last script on each host, when the units run on all of them. */
   readonly finish?: Finish;
+  /** A script on each host that had the step, after `when` or `roles` has taken it away and the units have stopped. */
+  readonly undo?: Undo;
   /** Only for a built-in step: it runs the code of the cloud's release, and takes part in upgrades. */
   readonly inRelease?: Pick<Service, "health" | "whenItDies">;
 }
@@ -75,6 +77,13 @@ interface Finish {
   readonly minutes?: number;
   /** What the script restarts, one at a time, when one of `files` changes, and who notices. For the report. */
   readonly restarts?: Pick<Impact, "apiCallsMayFail" | "files" | "notice" | "what">;
+}
+
+interface Undo {
+  /** From `script()`. It gets no parameters or secrets: the options that they come from may be gone. */
+  readonly script: string;
+  /** Who notices the removal, for the report. */
+  readonly notice: string;
 }
 
 const fromScript = z.string().refine((file) => path.isAbsolute(file), {
@@ -156,6 +165,7 @@ const schema = z.strictObject({
         .optional(),
     })
     .optional(),
+  undo: z.strictObject({ script: fromScript, notice: z.string().min(1) }).optional(),
   inRelease: z.strictObject({ health: z.string(), whenItDies: z.string() }).optional(),
 });
 
@@ -165,7 +175,7 @@ const TAKEN = ["files", "units", "urls"];
 /** Packages, files, a script and units on some hosts. It is a service, so it gets all that a service gets. */
 export function hostStep(args: HostStepArgs): Service {
   checkArguments("hostStep", schema, args);
-  const { files = {}, finish, image, name, reads = {}, secrets = [], watched, when } = args;
+  const { files = {}, finish, image, name, reads = {}, secrets = [], undo, watched, when } = args;
   const read = [...Object.keys(files), ...Object.values(reads).flat()].sort();
   const units = (args.units ?? []).map(unitName);
   const check: Check = (cloud, host) => {
@@ -229,6 +239,13 @@ export function hostStep(args: HostStepArgs): Service {
       },
       ...(finish && { verify: lastStage(name, finish) }),
     },
+    ...(undo && {
+      removal: {
+        afterAll: [],
+        content: () => ({ params: { units }, script: ["lib/stop-units.sh", undo.script] }),
+        notice: undo.notice,
+      },
+    }),
   };
 }
 

@@ -326,7 +326,7 @@ export interface Service {
     /** Its units stop before all others, in this order. */
     readonly first?: readonly string[];
   };
-  /** Its step after it was removed. Default: its units stop. */
+  /** Its step after it was removed, which also waits for what is left of `needs`. Default: its units stop. */
   readonly removal?: {
     readonly content: (cloud: Cloud, host: Pick<Host, "name">) => StepContent;
     readonly afterAll: readonly StepName[];

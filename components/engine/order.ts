@@ -72,6 +72,7 @@ export class Order {
           ...this.onAll(`${proxy}.start`),
           ...this.here(`${checks}.start`, host),
           ...(entry.removal?.afterAll ?? []).flatMap((name) => this.onAll(name)),
+          ...(entry.removal ? this.needs(entry, host) : []),
         ]);
     this.moves.addAll();
   }

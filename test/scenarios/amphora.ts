@@ -246,8 +246,13 @@ test.serial("its owner deletes it", async (t) => {
   await t.notThrowsAsync(remove((await balancer()).id));
 });
 
-test.serial("without the option, its daemons, port and image are gone", async (t) => {
+const isOffered = async (): Promise<unknown> =>
+  (await (await member()).openstack("loadbalancer flavor show amphora")).enabled;
+
+test.serial("without the option, its daemons, port, image and flavor are gone", async (t) => {
   t.is(await site.up({ "octavia.amphora": false }), 0);
+  await (await member()).logInAgain();
+  t.is(await isOffered(), false);
   const left = await onControllers("ps -eo args; ip -brief link; ss -uln");
   t.notRegex(left.join(), /octavia-health|octavia-worker|amphora_worker|o-hm0|:5555/);
   t.deepEqual(await (await site.admin()).get("image", "/v2/images?tag=amphora", "images"), []);
@@ -256,4 +261,10 @@ test.serial("without the option, its daemons, port and image are gone", async (t
     await member()
   ).openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
   await remove(id);
+});
+
+test.serial("with the option again, users can choose its flavor", async (t) => {
+  await needAmphorae();
+  await (await member()).logInAgain();
+  t.is(await isOffered(), true);
 });

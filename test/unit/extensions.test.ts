@@ -202,6 +202,25 @@ test.serial("a step that loses a role stops on those hosts alone", async (t) => 
   t.deepEqual(Object.keys(stops), ["audit-stop-ctl1", "audit-stop-ctl2", "audit-stop-ctl3"]);
 });
 
+test.serial("a step's undo runs after its units stop, and when what it needs works", async (t) => {
+  const undo = 'undo: { script: script(__dirname, "own.sh"), notice: "the auditors" }';
+  const off = withStep(`units: ["auditd"], needs: ["nova"], when: () => false, ${undo}`, "audit");
+  const options = { ...plain, extensions: [moduleOf(off, "rm -f /etc/audit/own\n")] };
+  const removed = await planAfter(plan, options);
+  const { document, resource } = stepsOf(removed).find(
+    (each) => each.resource.name === "audit-stop-cmp1",
+  )!;
+  t.deepEqual(document.params?.units, ["auditd.service"]);
+  t.regex(JSON.stringify(document), /units_disabled .*rm -f \/etc\/audit\/own/);
+  t.true(resource.dependsOn.includes("nova-start-ctl3"));
+  t.like(
+    eventsOf(parsedCloud(options, "dev").catalogue, between(plan, without)).find(
+      ({ how, what }) => how === "stops" && what === "audit",
+    ),
+    { notice: "the auditors" },
+  );
+});
+
 test.serial("a site's rule is judged with the built-in ones", (t) => {
   const cloud = parsedCloud(
     { ...readStackFile("Pulumi.libvirt.yaml"), extensions: EXAMPLES },

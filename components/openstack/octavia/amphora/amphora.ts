@@ -204,6 +204,11 @@ export const amphora: Service = hostStep({
       apiCallsMayFail: true,
     },
   },
+  undo: {
+    script: script(__dirname, "undo.sh"),
+    notice:
+      "users of load balancers with amphorae: those keep working, but can't be created, changed, repaired or deleted",
+  },
 });
 
 function recipe(cloud: Cloud): string {

@@ -67,7 +67,10 @@ class Preparation:
             self.change(f"created the flavor {name}", "POST", "compute", "/flavors", {"flavor": flavor})
         # The dashboard lets users choose a flavor, and no provider.
         profile = self.of_octavia("flavorprofile", provider_name="amphora", flavor_data="{}")
-        self.of_octavia("flavor", flavor_profile_id=profile["id"], enabled=True, description="Ends TLS and reads HTTP")
+        offered = self.of_octavia("flavor", flavor_profile_id=profile["id"], enabled=True, description="Ends TLS and reads HTTP")
+        if not offered["enabled"]:
+            path = f"/v2/lbaas/flavors/{offered['id']}"
+            self.change(f"enabled Octavia's flavor {NAME}", "PUT", "load-balancer", path, {"flavor": {"enabled": True}})
 
     def of_octavia(self, kind: str, **fields: Any) -> Any:
         path = f"/v2/lbaas/{kind}s"
