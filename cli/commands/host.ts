@@ -9,7 +9,7 @@ import { install, type InstallOptions } from "../operations/install/install";
 import { wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
 import { FOUND_PROBLEM, forThisStack } from "../program";
-import { openStack } from "../project/engine";
+import { openStack, untieContent } from "../project/engine";
 import { stackCloud } from "../project/stack";
 import { planHostEdit } from "../project/stack-edit";
 import { projectText } from "../project/stack-file";
@@ -79,8 +79,10 @@ function retiredRoles(host: HostConfig, words: readonly string[]): string[] {
 
 /** A host that `host install` can install gets its new system at once. */
 async function replace(stack: string, host: HostConfig, options: Options): Promise<number> {
+  const state = await openStack(stack);
+  untieContent(stack, state, [host]);
   if (!host.install) return edit(stack, host, [["rebuild", host.rebuild + 1]]);
-  const known = (await openStack(stack)).known.find(({ name }) => name === host.name);
+  const known = state.known.find(({ name }) => name === host.name);
   if (!known)
     throw new Error(
       `${host.name} is no host of the cloud yet. Fix: run \`./cloud host install ${host.name}\``,

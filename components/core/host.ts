@@ -43,6 +43,8 @@ export interface Host extends HostConfig {
   readonly up: readonly pulumi.Resource[];
   /** Pulumi deletes the host's steps with this resource, without running anything on the host. */
   readonly machine?: pulumi.Resource;
+  /** The component of all machines. It goes only with the whole cloud. */
+  readonly backend?: pulumi.Resource;
 }
 
 /**

@@ -51,6 +51,7 @@ import { rotationRefusals } from "./rotation";
 import { growthRefusals, stillHasDatabases } from "./one-controller";
 import { isOnlyController } from "../config/availability";
 import { layoutRefusals } from "./layout";
+import { tiedRefusals } from "./tied-content";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -94,6 +95,7 @@ export class Guards {
       ]);
     refuse([
       ...life.refusals,
+      ...tiedRefusals(this.state.resources, life.rebuilt),
       ...growthRefusals(cloud, this.state),
       ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),

@@ -15,9 +15,9 @@ export function hosts(
   options: pulumi.ComponentResourceOptions,
   known: BackendArgs["known"] = [],
 ): readonly Host[] {
-  const machines = ofBackend({ cloud: asBuilt(cloud), secrets, known }, options);
-  return machines.map(({ fencing, ...machine }, i) => {
-    const host = { ...machine, roles: cloud.hosts[i]!.roles };
+  const backend = backendOf({ cloud: asBuilt(cloud), secrets, known }, options);
+  return backend.hosts.map(({ fencing, ...machine }, i) => {
+    const host = { ...machine, backend, roles: cloud.hosts[i]!.roles };
     // The only controller would have to fence itself.
     return fencing && !isOnlyController(cloud, host) ? { ...host, fencing } : host;
   });
@@ -29,13 +29,16 @@ function asBuilt(cloud: Cloud): Cloud {
   return { ...cloud, hosts: cloud.hosts.map((host) => ({ ...host, roles: builtRoles(host) })) };
 }
 
-function ofBackend(args: BackendArgs, options: pulumi.ComponentResourceOptions): readonly Host[] {
+function backendOf(
+  args: BackendArgs,
+  options: pulumi.ComponentResourceOptions,
+): Inventory | Lab | Libvirt {
   switch (args.cloud.backend) {
     case "lab":
-      return new Lab("lab", args, options).hosts;
+      return new Lab("lab", args, options);
     case "inventory":
-      return new Inventory("inventory", args, options).hosts;
+      return new Inventory("inventory", args, options);
     case "libvirt":
-      return new Libvirt("libvirt", args, options).hosts;
+      return new Libvirt("libvirt", args, options);
   }
 }

@@ -184,7 +184,8 @@ export function apiOptions(
   dependsOn: readonly pulumi.Resource[],
 ): pulumi.CustomResourceOptions {
   // It goes with the cloud: nothing is deleted through an API that is about to vanish.
-  const machine = hosts[0]?.machine;
+  // Not with a machine: Pulumi would replace it when that host is reinstalled.
+  const backend = hosts[0]?.backend;
   const provider = new openstack.Provider(`${name}-provider`, adminLogin({ cloud, secrets }), {
     parent,
   });
@@ -192,7 +193,7 @@ export function apiOptions(
     parent,
     provider,
     dependsOn: [...dependsOn],
-    ...(machine ? { deletedWith: machine } : {}),
+    ...(backend ? { deletedWith: backend } : {}),
     ...withDatabases(cloud, name, parent),
   };
 }

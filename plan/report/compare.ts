@@ -38,7 +38,9 @@ export function compare(before: Planned, after: Planned): Plan {
     const replace =
       replaceReasons.length > 0 ||
       !isDeepStrictEqual(oldState.replacementTrigger, newState.replacementTrigger) ||
-      newState.replaceWith?.some((each) => replaced.has(each));
+      [newState.deletedWith ?? [], newState.replaceWith ?? []]
+        .flat()
+        .some((each) => replaced.has(each));
     if (replace) replaced.add(urn);
     const op = replace ? "replace" : diffReasons.length > 0 ? "update" : "same";
     return { op, urn, oldState, newState, diffReasons, replaceReasons };

@@ -3,6 +3,7 @@ import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/dr
 import { previewPlan } from "../../cli/operations/drift/repair";
 import { PACKAGE } from "../../components/util/paths";
 import { CLOUD } from "../../components/core/state";
+import { untied } from "../../components/guards/tied-content";
 import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { optionsOf, SEED } from "../fixtures/config/fixtures";
@@ -48,6 +49,31 @@ for (const backend of ["lab", "libvirt", "inventory"]) {
     async (t) => {
       const found = differences(await preview(readRecording(`${LAST_RELEASE}-${backend}`)));
       t.deepEqual(withoutHosts(found), fixedSteps(backend));
+    },
+  );
+}
+
+for (const backend of ["lab", "libvirt"]) {
+  test.serial(
+    `${backend} of ${LAST_RELEASE} keeps its accounts and networks when ctl1 is reinstalled`,
+    async (t) => {
+      const { files, state } = readRecording(`${LAST_RELEASE}-${backend}`);
+      const text = files[STACK_FILE]!.replace(/^( +)- name: ctl1$/m, "$&\n$1  rebuild: 2");
+      const asReleased = { files: { ...files, [STACK_FILE]: text }, state };
+      await t.throwsAsync(preview(asReleased), {
+        message: /reinstalls ctl1\. Fix: run \.\/cloud up/,
+      });
+      const resources = untied(state.deployment.resources, [{ name: "ctl1" }]);
+      const { steps } = await preview({
+        ...asReleased,
+        state: { ...state, deployment: { ...state.deployment, resources } },
+      });
+      const replaced = steps.filter(({ op }) => op === "replace").map(({ urn }) => nameOf(urn));
+      t.true(replaced.includes("base-configure-ctl1"));
+      t.deepEqual(
+        replaced.filter((name) => !name.endsWith("-ctl1")),
+        [],
+      );
     },
   );
 }

@@ -78,15 +78,16 @@ test.serial("a reinstalled host is deleted and created, and only its own steps r
   world.lab();
   world.received();
   const changed = structuredClone(more);
-  set(changed, "hosts[1].rebuild", 2);
+  set(changed, "hosts[0].rebuild", 2);
   const preview = await pulumi("preview", changed);
   t.is(preview.status, 0, said(preview));
-  t.regex(said(preview), /lab-host-ctl2\s+replace/);
+  t.regex(said(preview), /lab-host-ctl1\s+replace/);
+  t.notRegex(said(preview), /registration-\S+\s+replace/);
   const outcome = await pulumi("up", changed);
   t.is(outcome.status, 0, said(outcome));
-  t.deepEqual(world.lab(), ["host --delete ctl2", "host ctl2"]);
+  t.deepEqual(world.lab(), ["host --delete ctl1", "host ctl1"]);
   const received = world.received();
-  t.deepEqual([...new Set(received.map(({ host }: Received) => host))], ["ctl2"]);
+  t.deepEqual([...new Set(received.map(({ host }: Received) => host))], ["ctl1"]);
   const names = received.map(({ what }) => what);
   t.is(new Set(names).size, names.length, "each once");
   for (const what of ["rabbitmq-start", "pacemaker-start", "mariadb-start", "keystone-start"])

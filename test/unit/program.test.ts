@@ -215,7 +215,7 @@ test("nothing is asked of the cloud's API before it works on every controller", 
     for (const resource of api) {
       t.is(resource.provider, PROVIDERS[resource.parent as keyof typeof PROVIDERS], resource.name);
       t.true(resource.name.startsWith(`${resource.parent!}-`));
-      t.regex(resource.deletedWith ?? "", /^lab-host-/, resource.name);
+      t.is(resource.deletedWith, "lab", resource.name);
       for (const host of hosts(plan, "keystone")) {
         t.true(before(plan, `keystone-start-${host}`, resource.name), resource.name);
         t.true(before(plan, `haproxy-start-${host}`, resource.name), resource.name);
