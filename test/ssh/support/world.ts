@@ -99,7 +99,8 @@ export class World {
       fs.rmSync(path.join(folder, name));
       return { host: host!, what: what!, began: BigInt(began!), ended: BigInt(ended!) };
     });
-    return found.sort((a, b) => (a.began < b.began ? -1 : 1));
+    // The steps of a bundle begin together.
+    return found.sort((a, b) => Number(a.began - b.began || a.ended - b.ended));
   }
 
   /** What the lab was asked since it was asked last, sorted. */
@@ -245,6 +246,7 @@ case $SSH_ORIGINAL_COMMAND in
 "sh -s")
   [[ $document != ". /run/"* ]] || document=$(<${root}/run/shared/\${document##*/})
   sed -E -e 's#^(install_file [0-9]+) /#\\1 ${root}/#' -e '/^want_packages jq/d' -e '/^[/].*disconnect.py/d' <<<"$document" | sh -s ;;
+"for file in /etc/"*) sed 's# /etc/# ${root}/etc/#g' <<<"$SSH_ORIGINAL_COMMAND" | sh -s ;;
 *--secrets) /usr/bin/python3 ${step} --secrets <<<"$document" ;;
 *--check) jq '${own} map(here)' <<<"$document" | /usr/bin/python3 ${step} --check |
   jq -c 'map(select(.service == "keystone" and .stage == "verify").facts = ${JSON.stringify(PROJECTS)})' ;;
