@@ -64,7 +64,9 @@ test.serial(
     const done = await up();
     t.is(done.status, 0, done.said);
     t.regex((await cloud("preview")).said, /^0 changes$/m);
-    t.like(await cloud("drift", "--no-cloud"), { status: 0 });
+    const drift = await cloud("drift", "--no-cloud");
+    t.regex(drift.said, /^no drift in/m);
+    t.is(drift.status, 0, drift.said);
   },
 );
 
@@ -123,7 +125,9 @@ test.serial(
     t.is(status, 1, said);
     t.regex(said, /expected a healthy batch, got: cmp3 nova-compute: .* 7 hosts to go/);
     t.is(ratios(), "7775555555");
-    t.like(await cloud("drift", "--no-cloud"), { status: 0 });
+    const drift = await cloud("drift", "--no-cloud");
+    t.regex(drift.said, /^no drift in/m);
+    t.is(drift.status, 0, drift.said);
     const { said: report } = await cloud("preview", "--report");
     t.regex(report, /`nova-compute` restarts \| `cmp10`, `cmp4`, /);
     t.notRegex(report, /to create/);
