@@ -5,6 +5,7 @@ import { acceptedSchema, isSecretOption, type JsonSchema, schemaAt } from "./sch
 import { isMap, Literal, type Options, type Path } from "./tree";
 import { amountFor } from "./units";
 import { hyphenated } from "./primitives";
+import { withoutPrefixes } from "./prefixes";
 
 /**
  * Gives each value the type of its option: `"110"`, `8G`, `yes`, `Controller`, one item for a list. It follows the schema, so a new
@@ -18,7 +19,8 @@ export interface Notes {
 
 export function respell(catalogue: Catalogue, options: Options): Notes & { options: Options } {
   const notes: Notes = { mistakes: [], warnings: [] };
-  return { ...notes, options: respellAt(catalogue, [], options, notes) as Options };
+  const clean = respellAt(catalogue, [], options, notes) as Options;
+  return { ...notes, options: withoutPrefixes(clean, notes.mistakes) };
 }
 
 /** The value of one option. */
