@@ -1,7 +1,8 @@
 import * as readline from "node:readline/promises";
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import type { Cloud, HostConfig } from "../components/config";
 import { plural } from "../components/util/text";
+import { decodeText } from "../components/config/text-file";
 
 /** What several commands share. */
 
@@ -42,7 +43,8 @@ export const confirm = (question: string): Promise<boolean> =>
 
 /** From standard input. A terminal doesn't show it. */
 export async function askSecret(question: string): Promise<string> {
-  if (!process.stdin.isTTY) return (await text(process.stdin)).replace(/\r?\n$/, "");
+  if (!process.stdin.isTTY)
+    return decodeText(await buffer(process.stdin), "standard input").replace(/\r?\n$/, "");
   process.stderr.write(`${question} `);
   // Without an output, it echoes nothing.
   const terminal = readline.createInterface({ input: process.stdin, terminal: true });

@@ -2,7 +2,6 @@ import { spawnSync } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
-import * as os from "node:os";
 import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../components/config";
 import { certificatesOf, isTrusted } from "../../components/config/tls";
@@ -17,8 +16,8 @@ import { certificateKey, plainAuthorities } from "../../components/guards/certif
 import { openStack } from "../project/engine";
 import { ROOT } from "../../components/util/paths";
 import { writeOption } from "../project/stack-edit";
-import { writeProjectFile } from "../project/stack-write";
 import { checkedSecrets, ensureSeed } from "../project/state";
+import { discard, privateFolder, writeWhole } from "../../components/util/files";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
 const DAYS = "825";
@@ -65,8 +64,7 @@ export async function run(
   const certificate = openssl(["req", "-x509", "-days", DAYS, ...subject], key);
   const target = path.resolve(ROOT, file);
   fs.mkdirSync(path.dirname(target), { recursive: true });
-  fs.writeFileSync(`${target}.new`, certificate);
-  fs.renameSync(`${target}.new`, target);
+  writeWhole(target, certificate);
   console.log(`wrote ${file}. To use it:`);
   for (const option of ["certificate", "authority"])
     console.log(forThisStack(`  ./cloud config set tls.${option} ${file} -s ${stack}`));
@@ -111,7 +109,7 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
       );
       const files = stackSource(stack).raw.tls as { certificate: string };
       const chain = await orderCertificate(cloud, secrets, request);
-      writeProjectFile(files.certificate, chain);
+      writeWhole(path.join(ROOT, files.certificate), chain);
       done.push(`Wrote ${files.certificate}.`);
       if (tls.authority && !isTrusted(certificatesOf(chain), certificatesOf(tls.authority)))
         done.push(
@@ -134,7 +132,7 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
 
 /** The key is in a temporary file, because openssl can't read it from Node's pipe. */
 export function openssl(args: readonly string[], key: string): string {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-certificate-"));
+  const folder = privateFolder("certificate");
   const file = path.join(folder, "key.pem");
   try {
     fs.writeFileSync(file, key, { mode: 0o600 });
@@ -144,6 +142,6 @@ export function openssl(args: readonly string[], key: string): string {
       `expected a certificate from openssl, got: ${done.error?.message ?? done.stderr.trim()}`,
     );
   } finally {
-    fs.rmSync(folder, { recursive: true });
+    discard(folder);
   }
 }

@@ -7,10 +7,11 @@ import { optionPath } from "../operations/config/option-path";
 import { FOUND_PROBLEM } from "../program";
 import { enter } from "../project/environment";
 import { recoverLostSeed } from "../project/recovery";
-import { keyFor } from "../project/stack-write";
+import { keyFor, throughCopy } from "../project/stack-write";
 import { ensureStack, viewState } from "../project/state";
 import { openStackFile } from "../project/stack-file";
-import { showPulumi } from "../../components/core/pulumi";
+import { pulumi, showPulumi } from "../../components/core/pulumi";
+import { askValue } from "../operations/config/value";
 
 interface Options {
   readonly json?: boolean;
@@ -34,13 +35,16 @@ export async function run(
   if (needsPulumi && !(await enter(stack, "config"))) return Number(process.exitCode);
   // `get` shows the file as it is, and a seed that is set needs no other.
   if (needsPulumi && verb !== "get" && block !== "seed") await recoverLostSeed(stack, true);
-  if (!option || verb === "get") {
+  if (verb === "get") {
     const key = option
       ? keyFor(openStackFile(stack), block) + formatPath(option).slice(block.length)
       : name;
-    return byPulumi(stack, options, verb, key, value);
+    return get(stack, options, key);
   }
-  if (verb === "set") await setOption(stack, option, value, options.secret);
+  if (!option) {
+    const given = verb === "set" ? (value ?? (await askValue(options.secret ?? false))) : undefined;
+    changeOther(stack, options, name!, given);
+  } else if (verb === "set") await setOption(stack, option, value, options.secret);
   else unsetOption(stack, option);
   return 0;
 }
@@ -66,28 +70,22 @@ function check(stack: string, { json }: Options): number {
   return 0;
 }
 
-function byPulumi(
-  stack: string,
-  { json, secret }: Options,
-  verb: Verb,
-  key?: string,
-  value?: string,
-): Promise<number> {
+function get(stack: string, { json }: Options, key?: string): Promise<number> {
   // The first command on a new stack can be this one.
-  if (verb === "get") viewState(stack);
-  else ensureStack(stack);
-  const flags = ["--stack", stack, ...(json ? ["--json"] : []), ...(secret ? ["--secret"] : [])];
+  viewState(stack);
+  const flags = ["--stack", stack, ...(json ? ["--json"] : [])];
+  return showPulumi(
+    key === undefined ? ["config", ...flags] : ["config", "get", ...flags, "--path", "--", key],
+  );
+}
+
+/** A key of another namespace, such as that of the site's program. Without a value, it is removed. */
+function changeOther(stack: string, { secret }: Options, key: string, value?: string): void {
+  ensureStack(stack);
+  const flags = ["--stack", stack, ...(secret ? ["--secret"] : [])];
   // Pulumi takes whole numbers for numbers, and decimals for text.
   if (!secret && /^-?\d+\.\d+$/.test(value ?? "")) flags.push("--type", "float");
-  if (key === undefined) return showPulumi(["config", ...flags]);
-  const values = value === undefined ? [] : [value];
-  return showPulumi([
-    "config",
-    verb === "unset" ? "rm" : verb,
-    ...flags,
-    "--path",
-    "--",
-    key,
-    ...values,
-  ]);
+  const args = ["config", value === undefined ? "rm" : "set", ...flags, "--path", "--", key];
+  const input = value === undefined ? "" : `${value}\n`;
+  throughCopy(stack, (place) => void pulumi(args, input, place), "all");
 }

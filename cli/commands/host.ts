@@ -11,12 +11,13 @@ import { diskReplacement } from "../operations/replace-disk";
 import { FOUND_PROBLEM, forThisStack } from "../program";
 import { openStack, untieContent } from "../project/engine";
 import { stackCloud } from "../project/stack";
-import { planHostEdit } from "../project/stack-edit";
+import { applyEdit, planHostEdit } from "../project/stack-edit";
 import { projectText } from "../project/stack-file";
 import { writeProjectFile } from "../project/stack-write";
 import { stackOutputs } from "../project/state";
 import { announce, knownHost } from "../terminal";
 import { run as preview } from "./preview";
+import { withFileLock } from "../project/file-lock";
 
 type Options = InstallOptions & NetworkOptions;
 type Change = readonly [option: string, value: unknown];
@@ -113,16 +114,20 @@ async function edit(
   changes: readonly Change[],
   advises = true,
 ): Promise<number> {
-  const edits = changes.map(([option, value]) => {
-    const { after, before, file } = planHostEdit(stack, host.name, option, value);
-    writeProjectFile(file, after);
-    return { before, file };
-  });
-  const { before, file } = edits[0]!;
+  const edits = withFileLock(() =>
+    changes.map(([option, value]) =>
+      applyEdit(() => planHostEdit(stack, host.name, option, value)),
+    ),
+  );
+  const [{ before, file }, { after }] = [edits[0]!, edits.at(-1)!];
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
-  console.log(createTwoFilesPatch("before", file, before, projectText(file), "", "", options));
+  console.log(createTwoFilesPatch("before", file, before, after, "", "", options));
   const status = await preview(stack, {}).catch((error: unknown) => {
-    writeProjectFile(file, before);
+    withFileLock(() => {
+      if (projectText(file) === after) writeProjectFile(file, before, after);
+      else
+        console.error(`warning: ${file} has changed again, so the edit above stays. Fix: undo it`);
+    });
     throw error;
   });
   if (advises) console.log(forThisStack(`To apply this: ./cloud up -s ${stack}`));

@@ -11,6 +11,8 @@ import { namesOf } from "../project/stack-file";
 import { withLayout } from "../project/stack-write";
 import { createSeed } from "../project/state";
 import { describeSite, type Sources } from "../operations/discover";
+import { readText } from "../../components/config/text-file";
+import { writeWhole } from "../../components/util/files";
 
 interface Options extends Sources {
   readonly backend: Site["backend"];
@@ -33,6 +35,7 @@ export async function run(
   const site = { backend, keystoneOnly, oneHost, stack, name: project };
   checkNames(site);
   checkFolder(Object.keys(projectFiles(site)));
+  const ignored = gitignore();
   const describes = sources.discover ?? sources.fromKolla;
   if (sources.inventory && sources.fromKolla === undefined)
     throw new Error(
@@ -72,7 +75,7 @@ export async function run(
       { cause: error },
     );
   }
-  ignoreInGit();
+  writeWhole(".gitignore", ignored);
   console.log(`wrote ${[...files.map(([file]) => file), ".gitignore"].join(", ")}\n`);
   if (found) console.log(found.report);
   console.log(nextSteps(site, fullName, secretsProvider === undefined, found).join("\n"));
@@ -101,21 +104,16 @@ function checkFolder(files: readonly string[]): void {
     throw new Error(
       `this folder has ${taken.join(", ")} already. Fix: run init in a new folder. For one more stack, or to add the cloud to a program, see ${path.relative(".", path.join(PACKAGE, "docs/package.md"))}`,
     );
-  if (
-    !fs.existsSync("package.json") ||
-    !fs.readFileSync("package.json", "utf8").includes(`"${NAMESPACE}"`)
-  )
+  if (!fs.existsSync("package.json") || !readText("package.json").includes(`"${NAMESPACE}"`))
     throw new Error(
       `expected ${NAMESPACE} in this folder's package.json, got none. Fix: run npm init -y, then npm install with its tarball or git URL`,
     );
 }
 
-function ignoreInGit(): void {
-  const lines = fs.existsSync(".gitignore")
-    ? fs.readFileSync(".gitignore", "utf8").trimEnd().split(/\r?\n/)
-    : [];
+function gitignore(): string {
+  const lines = fs.existsSync(".gitignore") ? readText(".gitignore").trimEnd().split(/\r?\n/) : [];
   const missing = IGNORED.filter((each) => !lines.includes(each));
-  fs.writeFileSync(".gitignore", `${[...lines, ...missing].join("\n")}\n`);
+  return `${[...lines, ...missing].join("\n")}\n`;
 }
 
 function nextSteps(
@@ -129,7 +127,7 @@ function nextSteps(
   const first = {
     lab: "To build the lab, run as root:",
     libvirt: `Prepare the hypervisor as ${guide("libvirt.md")} says. Then run:`,
-    inventory: `${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide(isEmpty ? "install.md" : "bare-metal.md")} says. Then run:`,
+    inventory: `"To production" leads from here to a cloud with backups and alerts: ${guide("production.md")}\n${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide(isEmpty ? "install.md" : "bare-metal.md")} says. Then run:`,
   }[backend];
   const file = process.env.PULUMI_CONFIG_PASSPHRASE_FILE;
   return [
@@ -137,7 +135,7 @@ function nextSteps(
     "",
     first,
     ...(fullName === "dev" ? [] : [`  export STACK=${fullName}`]),
-    ...(isFound ? ["  ./cloud config check"] : []),
+    ...(backend === "inventory" ? ["  ./cloud config check"] : []),
     ...(isEmpty ? ["  ./cloud host install --all"] : []),
     ...(isFound && !isEmpty
       ? [

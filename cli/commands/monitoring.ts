@@ -16,6 +16,7 @@ import { usesTls } from "../../components/core/tls-stages";
 import { stackCloud } from "../project/stack";
 import { stackSecrets } from "../project/state";
 import { announce } from "../terminal";
+import { writePrivate, writeWhole } from "../../components/util/files";
 
 const AUTHORITY = "authority.pem";
 const SCRAPER = "scraper.pem";
@@ -47,7 +48,7 @@ password  ${plainSecret(cloud, stackSecrets(stack), "monitoring")}`);
   };
   fs.mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
-    fs.writeFileSync(path.join(folder, name), text, { mode: name === SCRAPER ? 0o600 : 0o644 });
+    (name === SCRAPER ? writePrivate : writeWhole)(path.join(folder, name), text);
     console.log(`wrote ${path.join(folder, name)}`);
   }
 }

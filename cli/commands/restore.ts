@@ -20,14 +20,14 @@ import { applyRepairs, differenceLines } from "../operations/records/repair";
 import { COULD_NOT_RUN } from "../program";
 import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
-import { type Edit, planEdit, planHostEdit } from "../project/stack-edit";
-import { writeProjectFile } from "../project/stack-write";
+import { applyEdit, planEdit, planHostEdit } from "../project/stack-edit";
 import { install } from "../operations/install/install";
 import { endStandIns } from "../project/stand-in";
 import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
 import { announce, confirm } from "../terminal";
 import { needBackups } from "./backup";
 import { run as up } from "./up";
+import { withFileLock } from "../project/file-lock";
 
 interface Options {
   readonly compare?: boolean;
@@ -76,15 +76,15 @@ export async function run(
 
   const rebuild = 1 + Math.max(...controllers.map((host) => host.rebuild));
   await offerMaps(cloud, repository, tagOf({ id, rebuild }));
-  const write = ({ after, file }: Edit): void => {
-    writeProjectFile(file, after);
-  };
-  // The new controllers install the recorded state of the archive anyway.
-  if (cloud.update) write(planEdit(stack, ["updates", "record"], undefined));
-  for (const { name: host, restores = 0 } of controllers.length === 1 ? controllers : [])
-    write(planHostEdit(stack, host, "restores", restores + 1));
-  write(planEdit(stack, ["backup", "restore"], { id, rebuild }));
-  for (const host of controllers) write(planHostEdit(stack, host.name, "rebuild", rebuild));
+  withFileLock(() => {
+    // The new controllers install the recorded state of the archive anyway.
+    if (cloud.update) applyEdit(() => planEdit(stack, ["updates", "record"], undefined));
+    for (const { name: host, restores = 0 } of controllers.length === 1 ? controllers : [])
+      applyEdit(() => planHostEdit(stack, host, "restores", restores + 1));
+    applyEdit(() => planEdit(stack, ["backup", "restore"], { id, rebuild }));
+    for (const host of controllers)
+      applyEdit(() => planHostEdit(stack, host.name, "rebuild", rebuild));
+  });
   console.log(
     'The stack has the restore now. If it fails, see "If a restore stops" in docs/backup.md.',
   );

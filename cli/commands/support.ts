@@ -23,6 +23,7 @@ import { redactor } from "../operations/redact";
 import { stackCloud } from "../project/stack";
 import { checkedSecrets, viewState } from "../project/state";
 import { announce } from "../terminal";
+import { writePrivate } from "../../components/util/files";
 
 interface Options {
   readonly hours: number;
@@ -63,19 +64,13 @@ export async function run(stack: string, { hours, output }: Options): Promise<vo
   await Promise.all(Array.from({ length: AT_ONCE }, ask));
 
   const archive = path.resolve(output ?? `${name}.tar.gz`);
-  const { status, stderr } = await collect("tar", [
-    "--force-local",
-    "-czf",
-    archive,
-    "-C",
-    logins.folder,
-    name,
-  ]);
+  const packed = path.join(logins.folder, "archive");
+  const { status, stderr } = await collect("tar", ["-czf", packed, "-C", logins.folder, name]);
   if (status !== 0)
     throw new Error(
-      `expected to write ${archive}, got: ${stderr.trim()}. Fix: name another --output`,
+      `expected to write ${packed}, got: ${stderr.trim()}. Fix: make room there, or set TMPDIR`,
     );
-  fs.chmodSync(archive, 0o600);
+  writePrivate(archive, fs.readFileSync(packed));
   console.log(
     `wrote ${path.relative(".", archive)}\nIt has no password, key or token that the stack knows. It has addresses, and names of hosts, users and projects: read it before you send it.`,
   );

@@ -18,6 +18,7 @@ import { stackSource } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
 import { namesOf } from "../project/stack-file";
 import { announce } from "../terminal";
+import { writeWhole } from "../../components/util/files";
 
 interface Options {
   readonly lock?: boolean;
@@ -59,7 +60,7 @@ function writeRecord(stack: string, source: Source, record: UpdateRecord): strin
   if (record.groups.length === 0) return undefined;
   const file = `updates/${stack}.yaml`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
-  fs.writeFileSync(path.join(ROOT, file), recordYaml(record));
+  writeWhole(path.join(ROOT, file), recordYaml(record));
   for (const [option, value] of Object.entries({ snapshot: record.snapshot, record: file })) {
     if (valueAt(source.raw, ["updates", option]) === value) continue;
     writeOption(stack, ["updates", option], value);

@@ -11,6 +11,7 @@ import { hasCompute } from "../../components/core/catalogue";
 import { cloudFolder, scriptPath } from "../../components/util/paths";
 import { stackOutputs } from "../project/state";
 import { cleanUp } from "../operations/tempest-cleanup";
+import { writePrivate } from "../../components/util/files";
 
 /** Tempest's own environment "full". */
 const FULL = "^(?!.*\\[.*\\bslow\\b.*\\])";
@@ -59,7 +60,7 @@ export async function run(
   const authority = authorityFile(outputs, stack);
   const cloud = stackCloud(stack);
   const conf = await tempestConf(cloud, outputs, authority);
-  fs.writeFileSync(path.join(folder, "tempest.conf"), conf, { mode: 0o600 });
+  writePrivate(path.join(folder, "tempest.conf"), conf);
   // The dashboard's test ignores tempest's option.
   if (authority !== undefined) process.env.SSL_CERT_FILE = authority;
   // Scenarios upload the test image.

@@ -1,6 +1,5 @@
 import { createPrivateKey } from "node:crypto";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../components/config";
 import { acmeSecret } from "../../components/config/given-secrets";
@@ -9,6 +8,7 @@ import { printable } from "../../components/util/text";
 import { LETS_ENCRYPT } from "../../components/core/url";
 import { plainSecret, tlsKey } from "../../components/secrets";
 import { derivationKey } from "../../components/secrets/derive";
+import { discard, privateFolder } from "../../components/util/files";
 
 /** Gets a certificate from the CA of `tls.acme`, by lego. HAProxy answers the CA's question by itself, so no host changes. */
 export async function orderCertificate(
@@ -21,7 +21,7 @@ export async function orderCertificate(
   const given = variables.map(
     (each) => [each, plainSecret(cloud, secrets, acmeSecret(each))] as const,
   );
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-acme-"));
+  const folder = privateFolder("acme");
   try {
     const keys = path.join(
       folder,
@@ -62,6 +62,6 @@ export async function orderCertificate(
       `expected a certificate for ${name}, got: ${printable(stderr.trim().split("\n").at(-1)!)}. Fix: ${fix}`,
     );
   } finally {
-    fs.rmSync(folder, { recursive: true });
+    discard(folder);
   }
 }

@@ -7,6 +7,8 @@ import { collect } from "../../components/util/process";
 import { plural, some } from "../../components/util/text";
 import { hasEnvironment, hasOwnLock, lockFile, lockOf } from "../../components/release/environment";
 import { writeOption } from "../project/stack-edit";
+import { readText } from "../../components/config/text-file";
+import { writeWhole } from "../../components/util/files";
 
 /**
  * Writes a lock file with the fixes that have been published for the cloud's release, and names it in the stack file.
@@ -33,11 +35,11 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
   process.stderr.write(stderr);
   const changed = changedVersions(lockOf(cloud).versions, parseLock(stdout).versions);
   // Its comments name the open advisories.
-  const isStale = hasOwnLock(cloud) && fs.readFileSync(lockFile(cloud), "utf8") !== stdout;
+  const isStale = hasOwnLock(cloud) && readText(lockFile(cloud)) !== stdout;
   if (changed.length === 0 && !isStale) return undefined;
   const file = `updates/${stack}-${release}.txt`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
-  fs.writeFileSync(path.join(ROOT, file), stdout);
+  writeWhole(path.join(ROOT, file), stdout);
   if (cloud.updates.lock !== file) writeOption(stack, ["updates", "lock"], file);
   if (changed.length > 0)
     console.log(

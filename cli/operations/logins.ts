@@ -1,5 +1,4 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { knownHosts, sshConfig } from "../../components/access/credentials";
 import { HostError } from "../../components/access/ssh";
@@ -9,6 +8,7 @@ import { stretched } from "../../components/core/time";
 import { access } from "../../components/guards/precheck";
 import { collect, type CollectOptions } from "../../components/util/process";
 import { printable, quoted } from "../../components/util/text";
+import { privateFolder } from "../../components/util/files";
 
 export interface Call extends Pick<CollectOptions, "input" | "onStart"> {
   readonly seconds?: number;
@@ -19,16 +19,9 @@ export interface Call extends Pick<CollectOptions, "input" | "onStart"> {
 /** SSH with the stack's keys, before `up` has written any credentials. The files go when the process ends. */
 export class Logins {
   /** Only its owner can read it. */
-  readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-logins-"));
+  readonly folder = privateFolder("logins");
 
   constructor(cloud: Cloud, secrets: StackSecrets) {
-    process.once("exit", () => {
-      fs.rmSync(this.folder, { recursive: true, force: true });
-    });
-    // A signal would skip that, unless other work handles it and ends by itself.
-    for (const signal of ["SIGINT", "SIGTERM"] as const)
-      if (process.listenerCount(signal) === 0)
-        process.on(signal, () => process.listenerCount(signal) > 1 || process.exit(130));
     const { hostKeys, privateKey } = access(cloud, secrets);
     this.put("id_ed25519", `${privateKey.trimEnd()}\n`);
     this.put("known_hosts", knownHosts(cloud, hostKeys));

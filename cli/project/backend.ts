@@ -7,6 +7,7 @@ import { ROOT } from "../../components/util/paths";
 import { NO_STACK, ownBackend, ownFolder, pulumi, qualified } from "../../components/core/pulumi";
 import { endOrphans } from "../../components/guards/orphans";
 import { projectName } from "./name";
+import { quoted } from "../../components/util/text";
 
 /** Where Pulumi keeps the state, and what a killed pulumi leaves there. Pulumi meets that before it runs the program. */
 
@@ -85,6 +86,30 @@ function backendPath(...parts: readonly string[]): string | undefined {
   if (folder === undefined) return undefined;
   const expanded = folder.replace(/^~/, () => os.userInfo().homedir);
   return path.resolve(ROOT, expanded, ".pulumi", ...parts);
+}
+
+/** What to say of a state that Pulumi can't load. A full disk or a power cut can leave half a file. */
+export function brokenState(stack: string, reason: string): string {
+  const file = backendPath("stacks", projectName(), `${stack}.json`);
+  const guide = "docs/state.md#if-the-state-is-damaged";
+  if (file === undefined || !fs.existsSync(file) || isJson(file))
+    return `the state of ${stack} in ${backendName()} can't be read (${reason}). Fix: see ${guide}`;
+  const backup = `${file}.bak`;
+  const fix =
+    fs.existsSync(backup) && isJson(backup)
+      ? `Pulumi's copy of the write before it is whole. Fix: cp ${quoted(backup)} ${quoted(file)}, then run ./cloud up`
+      : `${backup} is no whole copy either. Fix: take an older one`;
+  return `the state of ${stack} is only half written: ${file}. ${fix} (${guide})`;
+}
+
+function isJson(file: string): boolean {
+  try {
+    JSON.parse(fs.readFileSync(file, "utf8"));
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
 }
 
 /** Whether there are locks that were taken on this machine, and none of the processes that took them lives. */

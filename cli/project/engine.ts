@@ -1,6 +1,5 @@
 import type { ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import type { EngineEvent } from "@pulumi/pulumi/automation";
@@ -14,6 +13,7 @@ import { Problem } from "../program";
 import type { Progress } from "../progress";
 import { unlock } from "./backend";
 import { viewState } from "./state";
+import { discard, privateFolder } from "../../components/util/files";
 
 /** Pulumi's engine on a stack, with the progress view. */
 
@@ -106,7 +106,7 @@ export async function operate(
 
 /** A file for Pulumi to write its events to, one JSON object a line. */
 function followEvents(onEvent: (event: EngineEvent) => void): { file: string; close: () => void } {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-events-"));
+  const folder = privateFolder("events");
   const file = path.join(folder, "events");
   const descriptor = fs.openSync(file, "w+");
   const decoder = new StringDecoder();
@@ -126,7 +126,7 @@ function followEvents(onEvent: (event: EngineEvent) => void): { file: string; cl
       clearInterval(timer);
       read();
       fs.closeSync(descriptor);
-      fs.rmSync(folder, { recursive: true });
+      discard(folder);
     },
   };
 }

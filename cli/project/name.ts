@@ -1,10 +1,10 @@
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { parse } from "yaml";
 import { ROOT } from "../../components/util/paths";
+import { readText } from "../../components/config/text-file";
 
 export function projectName(): string {
-  return (parse(fs.readFileSync(path.join(ROOT, "Pulumi.yaml"), "utf8")) as { name: string }).name;
+  return (parse(readText(path.join(ROOT, "Pulumi.yaml"), "Pulumi.yaml")) as { name: string }).name;
 }
 
 /**

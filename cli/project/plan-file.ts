@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import { parsePlan, type Plan } from "../../plan/plan";
+import { decodeText } from "../../components/config/text-file";
 
 /** The plan of `--plan FILE`; `-` is standard input. */
 export async function readPlan(file: string): Promise<Plan> {
@@ -8,11 +9,12 @@ export async function readPlan(file: string): Promise<Plan> {
     new Error(`--plan ${file}: ${what}. Fix: write it with pulumi preview --json --show-sames`, {
       cause,
     });
-  const content = await text(file === "-" ? process.stdin : fs.createReadStream(file)).catch(
+  const bytes = await buffer(file === "-" ? process.stdin : fs.createReadStream(file)).catch(
     (error: unknown) => {
       throw refusal((error as Error).message, error);
     },
   );
+  const content = decodeText(bytes, `--plan ${file}`);
   try {
     return parsePlan(content);
   } catch (error) {

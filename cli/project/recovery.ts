@@ -20,12 +20,15 @@ import { keyFor, writeProjectFile } from "./stack-write";
 import { temporaryFile, useStackText } from "./stand-in";
 import { ENCRYPTION, findState, hasSeed, stackSecrets } from "./state";
 import { withContent } from "./yaml-edit";
+import { withFileLock } from "./file-lock";
 
 /** Takes from the state what `up` wrote into a stack file that has lost it since, as by `git checkout`. */
 
 interface Recovery {
   /** The stack file as it should be. */
   readonly text: string;
+  /** The file as it was. */
+  readonly before: string;
   /** The options that differ in it. */
   readonly names: readonly string[];
   /** The file has a seed that this replaces. */
@@ -40,12 +43,16 @@ export async function recoverLostSeed(stack: string, writes: boolean): Promise<v
   if (hasSeed(stack)) return;
   await unlock(stack);
   const state = findState(stack);
-  const found = state && hasCloud(state) && recovery(stack);
-  if (!found) return;
+  if (!state || !hasCloud(state)) return;
   if (writes) {
-    console.error(write(stack, found));
+    withFileLock(() => {
+      const lost = recovery(stack);
+      if (lost) console.error(write(stack, lost));
+    });
     return;
   }
+  const found = recovery(stack);
+  if (!found) return;
   useStackText(found.text);
   console.error(
     forThisStack(
@@ -63,13 +70,13 @@ export function recoverSeed(stack: string): string {
   );
 }
 
-function write(stack: string, { names, replacesSeed, text }: Recovery): string {
+function write(stack: string, { before, names, replacesSeed, text }: Recovery): string {
   const { name } = openStackFile(stack);
   if (names.length === 0) return `${name} has the cloud's seed, and lacks nothing.`;
   // It may be the only copy of another cloud's seed.
   const copy = `${name}.${Date.now()}.bak`;
   if (replacesSeed) fs.copyFileSync(path.join(ROOT, name), path.join(ROOT, copy));
-  writeProjectFile(name, text);
+  writeProjectFile(name, text, before);
   return `Recovered ${names.join(", ")} from the state into ${name}.${replacesSeed ? ` The former file is ${copy}.` : ""}`;
 }
 
@@ -78,6 +85,7 @@ function recovery(stack: string): Recovery | undefined {
   const deployed = seedRecord(state).stackSecrets ?? lastConfigured(stack, state);
   if (deployed?.seed === undefined) return undefined;
   const file = openStackFile(stack);
+  const before = projectText(file.name);
   const present = stackSecrets(stack);
   const movesSeed = present.seed !== deployed.seed;
   const secrets = pathsOf(deployed, (value) => typeof value === "string").filter((option) =>
@@ -96,7 +104,8 @@ function recovery(stack: string): Recovery | undefined {
   if (movesSeed) content = withOption(file, content, [["nextSeed"], undefined]);
   for (const change of changes) content = withOption(file, content, change);
   return {
-    text: withContent(projectText(file.name), file.name, content),
+    text: withContent(before, file.name, content),
+    before,
     names: changes.map(([option]) => option.join(".")),
     replacesSeed: movesSeed && present.seed !== undefined,
   };

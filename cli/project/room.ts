@@ -1,5 +1,4 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { stringify } from "yaml";
 import { withoutLiterals } from "../../components/config/tree";
@@ -17,6 +16,8 @@ import { readStackFile } from "../../components/config/stack-file";
 import { FIRST_VALUES } from "../../components/guards/first-values";
 import { valuesOfFile } from "./first-values";
 import { namesOf } from "./stack-file";
+import { readText } from "../../components/config/text-file";
+import { discard, privateFolder } from "../../components/util/files";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
@@ -32,7 +33,7 @@ interface SavedPlan {
  * changes the stack's own.
  */
 export class Room {
-  readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-preview-"));
+  readonly folder = privateFolder("preview");
   readonly work = path.join(this.folder, "work");
   private readonly backend = path.join(this.folder, "backend");
 
@@ -62,7 +63,7 @@ export class Room {
       room.firstValues = valuesOfFile(
         readStackFile(BUILT_IN, root, namesOf(stack), true)?.options ?? {},
       );
-      await room.configure(withoutSecrets(fs.readFileSync(file, "utf8")));
+      await room.configure(withoutSecrets(readText(file)));
       return room;
     } catch (error) {
       room.close();
@@ -129,7 +130,7 @@ export class Room {
   }
 
   close(): void {
-    fs.rmSync(this.folder, { recursive: true, force: true });
+    discard(this.folder);
   }
 }
 

@@ -9,6 +9,7 @@ import { editableStack, stackSource } from "./stack";
 import { programArguments, projectText } from "./stack-file";
 import { keyFor, writeProjectFile } from "./stack-write";
 import { withContent } from "./yaml-edit";
+import { withFileLock } from "./file-lock";
 
 /** Changes of a stack's options, in the file that has them. */
 
@@ -58,6 +59,16 @@ export function planHostEdit(
   return planEdit(stack, ["hosts", index, ...[option].flat()], value);
 }
 
+/** Prepares a change and writes it, while no other command does. */
+export function applyEdit(plan: () => Edit): Edit {
+  return withFileLock(() => {
+    const planned = plan();
+    if (planned.after !== planned.before)
+      writeProjectFile(planned.file, planned.after, planned.before);
+    return planned;
+  });
+}
+
 function belongsInInventory([block, name = "file"]: Path): boolean {
   return block === "hosts" || (block === "inventory" && name !== "file");
 }
@@ -97,7 +108,6 @@ export function writeOption(
   if (programArguments.has(stack)) {
     console.log(`Set ${option.join(".")} to ${JSON.stringify(value)} in your program.`);
   } else {
-    const { after, file } = planEdit(stack, option, value);
-    writeProjectFile(file, after);
+    applyEdit(() => planEdit(stack, option, value));
   }
 }

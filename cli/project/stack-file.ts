@@ -6,7 +6,7 @@ import { withExtensions } from "../../components/config/source";
 import { respell } from "../../components/config/spelling";
 import { readStackFile, type StackFile, stackFileName } from "../../components/config/stack-file";
 import type { Options } from "../../components/config/tree";
-import { readText } from "../../components/config/yaml";
+import { readText } from "../../components/config/text-file";
 import { BUILT_IN } from "../../components/services";
 import { NAMESPACE, ROOT } from "../../components/util/paths";
 import { isSecretOption } from "../../components/config/schema";

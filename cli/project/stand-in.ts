@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { ownFolder } from "../../components/core/pulumi";
 import { projectName } from "./name";
+import { privateFolder } from "../../components/util/files";
 
 /**
  * Pulumi needs a stack even to read, and writes a salt into a stack file that has none. So a command that only reads gets temporary
@@ -12,18 +12,9 @@ import { projectName } from "./name";
 /** The variables that were changed, with their values from before. */
 const replaced = new Map<string, string | undefined>();
 
-/** Only this user can read it. It goes with the process. */
-export function temporaryFolder(): string {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-stand-in-"));
-  process.once("exit", () => {
-    fs.rmSync(folder, { recursive: true, force: true });
-  });
-  return folder;
-}
-
 /** The path of a new file with this text. */
 export function temporaryFile(text: string): string {
-  const file = path.join(temporaryFolder(), "stack.yaml");
+  const file = path.join(privateFolder("stand-in"), "stack.yaml");
   fs.writeFileSync(file, text);
   return file;
 }
@@ -38,7 +29,7 @@ export function useStackText(text: string): void {
  * @param isEncrypted The stack's file has a key already, so no other passphrase would do.
  */
 export function useEmptyState(stack: string, isEncrypted: boolean): void {
-  const folder = temporaryFolder();
+  const folder = privateFolder("stand-in");
   const project = projectName();
   const write = (name: string, text: string): string => {
     const file = path.join(folder, name);

@@ -22,8 +22,9 @@ import { useToolchain } from "./environment";
 import { cloudBeforeTls } from "./stack";
 import { openStackFile, projectText, stackFile } from "./stack-file";
 import { endStandIns, useEmptyState, useStackText } from "./stand-in";
-import { keepingLayout } from "./stack-write";
+import { keepingLayout, throughCopy } from "./stack-write";
 import { certificateKey, checkPair } from "../../components/guards/certificate";
+import { withFileLock } from "./file-lock";
 
 /** What only Pulumi can read of a stack: its secrets and its state. */
 
@@ -144,11 +145,13 @@ export function hasSeed(stack: string): boolean {
  */
 export function ensureStack(stack: string): State {
   endStandIns();
-  const state = findState(stack);
-  if (state) return state;
-  if (hasSeed(stack)) standInFor(stack);
-  else createStack(stack);
-  return EMPTY;
+  return withFileLock(() => {
+    const state = findState(stack);
+    if (state) return state;
+    if (hasSeed(stack)) standInFor(stack);
+    else createStack(stack);
+    return EMPTY;
+  });
 }
 
 /** The backend's folder and the passphrase, unless the person has chosen others. */
@@ -175,13 +178,17 @@ export function createStack(stack: string): void {
 export function ensureSeed(stack: string, state: State): void {
   if (stackSecrets(stack).seed !== undefined) return;
   if (hasCloud(state)) throw new Error(lostSeed(stack));
-  ensureStack(stack);
-  if (!namesKey(stack)) createDefaults(stack);
-  secureNewCloud(stack);
-  keepingLayout(stack, () => {
-    createSeed(stack);
+  withFileLock(() => {
+    // Another command has been quicker.
+    if (hasSeed(stack)) return;
+    ensureStack(stack);
+    if (!namesKey(stack)) createDefaults(stack);
+    secureNewCloud(stack);
+    throughCopy(stack, (place) => {
+      createSeed(stack, place);
+    });
+    console.error(`wrote a new seed into ${openStackFile(stack).name}`);
   });
-  console.error(`wrote a new seed into ${openStackFile(stack).name}`);
 }
 
 /** The stack's secrets, for a command that derives something from them. @throws Error if they are not the deployed cloud's. */

@@ -2,7 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import { applyPatch, structuredPatch } from "diff";
 import * as yaml from "yaml";
 import { isMap, type Options, withoutLiterals } from "../../components/config/tree";
-import { numberOrDate, parseYaml, Unreadable } from "../../components/config/yaml";
+import { Unreadable } from "../../components/config/text-file";
+import { numberOrDate, parseYaml } from "../../components/config/yaml";
 import { keepingEmptyKeys } from "./empty-keys";
 
 /** Changes a YAML file, and keeps its comments, anchors and spellings. Pulumi's own `config set` loses them. */

@@ -9,6 +9,7 @@ import { quoted } from "../util/text";
 import { topologySvg } from "./topology";
 import { cloudFolder } from "../util/paths";
 import { stretched } from "../core/time";
+import { writePrivate } from "../util/files";
 
 const ONLY_OWNER = 0o600;
 const SSH_PORT = 22;
@@ -21,10 +22,7 @@ export function writeCredentials(cloud: Cloud, outputs: Outputs): string {
   const folder = cloudFolder(stack);
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
   const write = (name: string, content: string, mode = ONLY_OWNER): void => {
-    const temporary = path.join(folder, `.${name}.new`);
-    fs.writeFileSync(temporary, content, { mode });
-    fs.chmodSync(temporary, mode);
-    fs.renameSync(temporary, path.join(folder, name));
+    writePrivate(path.join(folder, name), content, mode);
   };
   const authority = authorityFile(outputs, stack);
   if (outputs.authority === undefined) fs.rmSync(path.join(folder, AUTHORITY), { force: true });

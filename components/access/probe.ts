@@ -1,9 +1,9 @@
 import type { ChildProcess } from "node:child_process";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { collect } from "../util/process";
 import { parseRefusal, type Unreached } from "./refusal";
+import { discard, privateFolder } from "../util/files";
 
 /** Logs in to a host as a remote command of Pulumi does, but with OpenSSH, which has time limits and says what is wrong. */
 
@@ -37,7 +37,7 @@ export async function probe(
   seconds: number,
   signal?: AbortSignal,
 ): Promise<string | Failure> {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-probe-"));
+  const folder = privateFolder("probe");
   const onStart = (child: ChildProcess): void => {
     // The whole group: the `ssh` that leads through a bastion would hold the output open.
     const end = (): void => void process.kill(-child.pid!, "SIGKILL");
@@ -62,7 +62,7 @@ export async function probe(
     if ((error as NodeJS.ErrnoException).syscall !== "spawn ssh") throw error;
     return { problem: "other", detail: (error as Error).message, atBastion: false };
   } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   }
 }
 

@@ -6,7 +6,9 @@ import type { FirstValues } from "./first-values";
 import { configSchema } from "./schema";
 import { respell } from "./spelling";
 import { isMap, type Options } from "./tree";
-import { parseYaml, readText, Unreadable } from "./yaml";
+import { readText, Unreadable } from "./text-file";
+import { parseYaml } from "./yaml";
+import { LIMITS } from "./limits";
 
 const NAME_ONE = "set the path of a YAML file with the hosts, from the project's folder";
 
@@ -23,7 +25,7 @@ export interface Source {
   readonly firstValues?: FirstValues;
   readonly mistakes: readonly Mistake[];
   readonly warnings?: readonly Mistake[];
-  /** An extension or the file with the hosts can't be read, so there is no use in checking the rest. */
+  /** An extension or a file that an option names can't be read, so there is no use in checking the rest. */
   readonly unreadable?: true;
 }
 
@@ -44,12 +46,14 @@ export function withFiles(
   if (mistakes.length > 0) return { catalogue, raw: own.options, mistakes, unreadable: true };
   const source = withInventoryFile(own.options, folder, edited);
   const all = respell(catalogue, source.raw);
+  const { texts, refused } = namedFiles(all.options, folder);
   return {
     ...source,
+    ...(refused.length > 0 && { unreadable: true }),
     catalogue,
     raw: all.options,
-    texts: namedFiles(all.options, folder),
-    mistakes: [...own.mistakes, ...source.mistakes, ...all.mistakes],
+    texts,
+    mistakes: [...own.mistakes, ...source.mistakes, ...all.mistakes, ...refused],
     warnings: [...own.warnings, ...all.warnings],
   };
 }
@@ -62,7 +66,7 @@ export function withExtensions(builtIn: Catalogue, raw: Options, folder: string)
   return builtIn.extended(modules, folder);
 }
 
-/** What cannot be read is named by the rules, as missing. */
+/** The rules name a file that is missing. */
 function namedFiles(
   {
     backup,
@@ -75,7 +79,7 @@ function namedFiles(
     updates,
   }: Readonly<Record<string, unknown>>,
   folder: string,
-): Record<string, string> {
+): { texts: Record<string, string>; refused: Mistake[] } {
   const paths = [
     tls,
     ldap,
@@ -91,15 +95,25 @@ function namedFiles(
       [each.certificate, each.authority, each.record, each.lock, each.patches].flat(),
     )
     .filter((value) => typeof value === "string");
-  return Object.fromEntries(
-    paths.flatMap((name) => {
-      try {
-        return [[name, fs.readFileSync(path.join(folder, name), "utf8")]];
-      } catch {
-        return [];
-      }
-    }),
-  );
+  const texts: Record<string, string> = {};
+  const refused: Mistake[] = [];
+  for (const name of new Set(paths)) {
+    const file = path.join(folder, name);
+    if (!fs.existsSync(file)) continue;
+    try {
+      texts[name] = readText(file, name, LIMITS.otherFileBytes);
+    } catch (error) {
+      const what = `it cannot be read (${(error as Error).message})`;
+      const { mistake } =
+        error instanceof Unreadable ? error : new Unreadable(name, what, "correct it");
+      // Windows exports certificates in binary form, with the same name.
+      const isCertificate = /\.(?:pem|crt)$/.test(name) && error instanceof Unreadable;
+      refused.push(
+        isCertificate ? { ...mistake, fix: "use a file in PEM, saved as UTF-8" } : mistake,
+      );
+    }
+  }
+  return { texts, refused };
 }
 
 function withInventoryFile(

@@ -6,7 +6,8 @@ import type { Names } from "./cloud";
 import { ConfigError, type Mistake } from "./errors";
 import { isOptionName, optionOf, ownOptions, type Site } from "./namespace";
 import { isMap, type Options } from "./tree";
-import { parseYaml, readText, Unreadable, type YamlFile } from "./yaml";
+import { readText, Unreadable } from "./text-file";
+import { parseYaml, type YamlFile } from "./yaml";
 import { NAMESPACE } from "../util/paths";
 
 /** The one reader of stack files, for the CLI and the program. */

@@ -1,20 +1,10 @@
-import * as fs from "node:fs";
 import * as yaml from "yaml";
-import type { Mistake } from "./errors";
-import { LIMITS } from "./limits";
 import { Literal } from "./tree";
+import { Unreadable } from "./text-file";
+import { checkLimits, type YamlLimits } from "./yaml-limits";
+import { LIMITS } from "./limits";
 
 /** Reads YAML as Pulumi's parser (go-yaml 3) does, within LIMITS. */
-
-/** A file that can't be read. It never quotes a line, which may hold a secret. */
-export class Unreadable extends Error {
-  readonly mistake: Mistake;
-
-  constructor(place: string, what: string, fix: string) {
-    super(`${place}: ${what}. Fix: ${fix}`);
-    this.mistake = { place, path: "", what, fix };
-  }
-}
 
 export interface YamlFile {
   readonly document: yaml.Document;
@@ -24,20 +14,17 @@ export interface YamlFile {
   readonly placeOf: (node: unknown) => string;
 }
 
-/**
- * @param name The file as messages call it.
- * @throws Unreadable
- */
-export function readText(file: string, name: string, mostBytes: number = LIMITS.fileBytes): string {
-  const stat = fs.statSync(file);
-  if (!stat.isFile()) throw new Unreadable(name, "it is not a file", "name a YAML file");
-  if (stat.size > mostBytes) {
-    const what = `expected at most ${mostBytes} bytes, got ${stat.size}`;
-    throw new Unreadable(name, what, "check that it is the right file");
-  }
-  const bytes = fs.readFileSync(file);
-  const encoding = { fffe: "utf-16le", feff: "utf-16be" }[bytes.toString("hex", 0, 2)] ?? "utf-8";
-  return new TextDecoder(encoding).decode(bytes).replace(/\r(?!\n)/g, "\n");
+interface Lines extends Pick<YamlFile, "placeOf"> {
+  /** For the parser to fill. */
+  readonly lineCounter: yaml.LineCounter;
+  readonly at: (offset?: number) => string;
+}
+
+/** Names places in a file as `FILE:LINE`. */
+export function linesOf(name: string): Lines {
+  const lineCounter = new yaml.LineCounter();
+  const at = (offset = 0): string => `${name}:${lineCounter.linePos(offset).line}`;
+  return { at, lineCounter, placeOf: (node) => at((node as yaml.Node | undefined)?.range?.[0]) };
 }
 
 const FIXES: Partial<Record<yaml.ErrorCode, string>> = {
@@ -57,9 +44,7 @@ const LITERAL: yaml.ScalarTag = {
 
 /** @throws Unreadable */
 export function parseYaml(text: string, name: string): YamlFile {
-  const lineCounter = new yaml.LineCounter();
-  const at = (offset = 0): string => `${name}:${lineCounter.linePos(offset).line}`;
-  const placeOf = (node: unknown): string => at((node as yaml.Node).range?.[0]);
+  const { at, lineCounter, placeOf } = linesOf(name);
   // The library's own search for duplicate keys takes quadratic time.
   const options = {
     customTags: [LITERAL],
@@ -73,6 +58,13 @@ export function parseYaml(text: string, name: string): YamlFile {
   const errors = [...document.errors, ...document.warnings];
   // A tab causes other errors, also above its line.
   const error = errors.find(({ code }) => code === "TAB_AS_INDENT") ?? errors[0];
+  // The parser's own stack has overflowed.
+  if (error?.code === "RESOURCE_EXHAUSTION")
+    throw new Unreadable(
+      at(error.pos[0]),
+      `more than ${LIMITS.depth} levels are nested`,
+      "check the brackets",
+    );
   if (error) {
     const fix =
       FIXES[error.code] ?? "check indentation, brackets and quotes on this line and the next";
@@ -109,15 +101,17 @@ export function numberOrDate(text: string): number | "date" | undefined {
   return text.startsWith("-") ? -value : value;
 }
 
-/** Checks keys and aliases, and counts what the aliases stand for without expanding them. */
-function checkStructure(document: yaml.Document, placeOf: YamlFile["placeOf"]): void {
-  const anchors = new Map<string, { node: yaml.Node; size: number }>();
-  let aliases = 0;
+/** Checks keys, aliases and limits. After this, `toJS({ maxAliasCount: -1 })` is safe. @throws Unreadable */
+export function checkStructure(
+  document: yaml.Document,
+  placeOf: YamlFile["placeOf"],
+  limits?: YamlLimits,
+): void {
   function refuse(node: unknown, what: string, fix: string): never {
     throw new Unreadable(placeOf(node), what, fix);
   }
 
-  function checkKeys(map: yaml.YAMLMap): void {
+  checkLimits(document, placeOf, limits, (map, resolved) => {
     const seen = new Map<string | undefined, yaml.Node>();
     for (const { key, value } of map.items) {
       if (!yaml.isScalar(key)) refuse(map, "expected a name as a key", "check the brackets");
@@ -127,39 +121,9 @@ function checkStructure(document: yaml.Document, placeOf: YamlFile["placeOf"]): 
       seen.set(key.source, key);
       if (key.source !== "<<") continue;
       for (const each of yaml.isSeq(value) ? value.items : [value]) {
-        if (!yaml.isMap(yaml.isAlias(each) ? anchors.get(each.source)?.node : each))
+        if (!yaml.isMap(resolved(each)))
           refuse(key, "<< can only merge maps", "write <<: *NAME, with &NAME on a map above");
       }
     }
-  }
-
-  function sizeOf(node: unknown, depth: number): number {
-    if (yaml.isPair(node)) return sizeOf(node.value, depth);
-    if (!yaml.isNode(node)) return 1;
-    if (depth > LIMITS.depth)
-      refuse(node, `more than ${LIMITS.depth} levels are nested`, "check the brackets");
-    if (yaml.isAlias(node)) {
-      const { source } = node;
-      if (++aliases > LIMITS.aliases)
-        refuse(node, `there are more than ${LIMITS.aliases} aliases`, "use fewer");
-      return (
-        anchors.get(source)?.size ??
-        refuse(
-          node,
-          "this alias has no anchor that ends above it",
-          "correct its name, or put text that begins with * in quotes",
-        )
-      );
-    }
-    if (node.anchor) anchors.delete(node.anchor);
-    const items: unknown[] = yaml.isCollection(node) ? node.items : [];
-    const size = items.reduce<number>((sum, item) => sum + sizeOf(item, depth + 1), 1);
-    if (size > LIMITS.values)
-      refuse(node, `this expands to more than ${LIMITS.values} values`, "don't nest aliases");
-    if (yaml.isMap(node)) checkKeys(node);
-    if (node.anchor && !anchors.has(node.anchor)) anchors.set(node.anchor, { node, size });
-    return size;
-  }
-
-  sizeOf(document.contents, 0);
+  });
 }

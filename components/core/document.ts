@@ -4,6 +4,7 @@ import type { Cloud, HostConfig } from "../config";
 import { remember } from "../util/once";
 import type { Secrets } from "../secrets";
 import { PACKAGE } from "../util/paths";
+import { readText } from "../config/text-file";
 
 /** What a step sends to its host, for those that write it and those that read it in a plan. Without Pulumi. */
 
@@ -232,7 +233,7 @@ export function scriptFile(name: string): string {
     );
     if (file === undefined) throw new Error(`there is no script ${name}`);
     // A site may have saved its own on Windows.
-    return fs.readFileSync(file, "utf8").replace(/^\uFEFF|\r(?=\n)/g, "");
+    return readText(file).replaceAll("\r\n", "\n");
   });
 }
 

@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { readState, type State } from "./state";
+import { discardAll } from "../util/files";
 
 /** The program's dealings with the Pulumi that runs it. */
 
@@ -55,6 +56,7 @@ export function whenInterrupted(line: string): void {
     process.once(signal, () => {
       try {
         fs.writeSync(process.stderr.fd, `${line}\n`);
+        discardAll();
       } finally {
         process.kill(process.pid, signal);
       }

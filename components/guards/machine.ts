@@ -5,6 +5,7 @@ import { isHostAddress, parseAddress, parseCidr } from "../config/network";
 import { ROOT } from "../util/paths";
 import { PARALLEL } from "../core/pulumi";
 import { type Secured, usesTls } from "../core/tls-stages";
+import { readText } from "../config/text-file";
 
 /** What the guards ask of the machine that runs Pulumi. `./cloud` sets it up, and a plain `pulumi` may lack it. */
 
@@ -15,7 +16,7 @@ export function hasOwnPassphrase(stack: string, env = process.env): boolean {
     return true;
   const file = path.join(ROOT, `Pulumi.${stack}.yaml`);
   // With a key service, a stack's file has no salt.
-  return fs.existsSync(file) && !/^encryptionsalt:/m.test(fs.readFileSync(file, "utf8"));
+  return fs.existsSync(file) && !/^encryptionsalt:/m.test(readText(file));
 }
 
 /** The provider would send the administrator's password to a company's proxy. One by SSH (socks5://) is there for the cloud. */

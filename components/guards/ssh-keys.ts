@@ -10,6 +10,7 @@ import { collect } from "../util/process";
 import { quoted } from "../util/text";
 import { stretched } from "../core/time";
 import { plainPublicKey, plainSecret } from "../secrets";
+import { discardAtExit, writePrivate } from "../util/files";
 
 /** With a new seed, hosts get their new keys for SSH before the steps, which log in with those. A lab gives them to its hosts itself. */
 export async function replaceSshKeys(
@@ -34,7 +35,7 @@ export async function replaceSshKeys(
   };
   // An interrupted run has left some hosts with the old keys, and some with the new.
   writeCredentials(cloud, outputs);
-  fs.writeFileSync(former, plainSecret(cloud, secrets, `${OTHER}ssh-deployer`), { mode: 0o600 });
+  writePrivate(discardAtExit(former), plainSecret(cloud, secrets, `${OTHER}ssh-deployer`));
   try {
     const [before, after] = [publicKey(`${OTHER}ssh-deployer`), publicKey("ssh-deployer")];
     // A key's line may have options. The old one goes only in a login with the new.

@@ -5,6 +5,7 @@ import { ROOT } from "../util/paths";
 import { pulumi } from "../core/pulumi";
 import { RESTIC, STATE } from "../operations/backup/repository";
 import { askAny } from "./host-life";
+import { readText } from "../config/text-file";
 
 /** Secrets in it stay encrypted with the stack's passphrase, which no host has. */
 export interface SavedState {
@@ -22,7 +23,7 @@ export async function backUpState({ hosts, stack }: Cloud, name = stack): Promis
   const file = path.join(ROOT, `Pulumi.${stack}.yaml`);
   const saved: SavedState = {
     format: 1,
-    stackFile: fs.existsSync(file) ? fs.readFileSync(file, "utf8") : undefined,
+    stackFile: fs.existsSync(file) ? readText(file) : undefined,
     state: JSON.parse(pulumi(["stack", "export", "--stack", name])),
   };
   // jq fails for a text that was cut off, and restic then keeps nothing. Its commands get no standard input.

@@ -55,7 +55,10 @@ def parse(text: bytes) -> ET.Element:
     """Parse XML, and drop the namespaces, which differ between the versions of OVF."""
     if b"<!DOCTYPE" in text.replace(b"\0", b""):
         refuse("its description has a DOCTYPE, which can name other files")
-    root = ET.fromstring(text)
+    try:
+        root = ET.fromstring(text)
+    except LookupError as error:
+        refuse(f"its description has an {error}", 'save it as UTF-8, with encoding="UTF-8" in its first line')
     for node in root.iter():
         node.tag = node.tag.rpartition("}")[2]
         node.attrib = {key.rpartition("}")[2]: value for key, value in node.attrib.items()}

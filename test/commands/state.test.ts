@@ -204,3 +204,40 @@ test.serial("the plugins of a killed engine end before its lock is freed", async
   t.regex(said, /^ended the plugins and commands of a killed pulumi$/m);
   t.deepEqual(left.map(lives), [false, false, false]);
 });
+
+test.serial("a half-written state is named, with a way out that works", async (t) => {
+  const clone = new Clone(t);
+  await clone.run(SET_SEED, SEED);
+  const file = path.join(clone.own, "backend/.pulumi/stacks/openstack-ha/dev.json");
+  fs.copyFileSync(file, `${file}.bak`);
+  let said = "";
+  for (const [bytes, command] of [
+    [40, "credentials"],
+    [0, "preview"],
+  ] as const) {
+    fs.truncateSync(file, bytes);
+    const typed = await clone.attempt(`./cloud ${command}`);
+    ({ said } = typed);
+    t.is(typed.status, 2);
+    t.true(said.includes(`the state of dev is only half written: ${file}.`), said);
+  }
+  await clone.run(/Fix: (cp .*), then/.exec(said)![1]!);
+  t.regex((await clone.attempt("./cloud credentials")).said, /has no cloud yet/);
+});
+
+test.serial("secrets and options that are set at once are all in the file", async (t) => {
+  const clone = new Clone(t);
+  fs.chmodSync(path.join(clone.folder, "Pulumi.dev.yaml"), 0o664);
+  const values = {
+    "secrets.keystone-db": SEED,
+    "secrets.keystone-admin": `${SEED}-2`,
+    "haproxy.fall": "3",
+    "site:size": "1.5",
+  };
+  await Promise.all(
+    Object.entries(values).map(([key, value]) => clone.run(`./cloud config set ${key}`, value)),
+  );
+  for (const [key, value] of Object.entries(values))
+    t.is((await clone.run(`./cloud config get ${key}`)).stdout, `${value}\n`);
+  t.is(fs.statSync(path.join(clone.folder, "Pulumi.dev.yaml")).mode & 0o777, 0o664);
+});

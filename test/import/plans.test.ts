@@ -7,6 +7,7 @@ import test from "ava";
 import { readPlan } from "../../cli/operations/import/plan";
 import { describe } from "../../cli/operations/import/sources";
 import { converted, qemuImg, rawDisk, scratch, World } from "./support/world";
+import { temporaryFolder } from "../unit/support/runner";
 
 // What `import plan` reads and refuses, and the plan's own file.
 
@@ -152,6 +153,16 @@ for (const [what, make, message] of [
     /has a DOCTYPE/,
   ],
   [
+    "an OVF in an unknown encoding",
+    (at) => written(at("a.ovf"), '<?xml version="1.0" encoding="ANSI"?><Envelope/>'),
+    /^(?!.*Traceback).*its description has an unknown encoding: ANSI\. Fix: save it as UTF-8/s,
+  ],
+  [
+    "a Proxmox file that isn't UTF-8",
+    (at) => written(at("1.conf"), Buffer.from("name: größe\n", "latin1")),
+    /1\.conf: expected text in UTF-8/,
+  ],
+  [
     "half an archive",
     (at) => (fs.truncateSync(ova(at), 3_000_000), at("shop.ova")),
     /expected a whole tar archive/,
@@ -276,3 +287,15 @@ for (const [from, to, message] of [
       { message },
     );
   });
+
+test("a plan can share its ports among many servers, but can't nest aliases", (t) => {
+  const file = path.join(temporaryFolder(t), "plan.yaml");
+  const server = (i: number): string =>
+    `{name: s${i}, id: s${i}, flavor: f, firmware: bios, ports: ${i ? "*p" : "&p [{network: lan, addresses: []}]"}, disks: [{id: d${i}, name: d, sizeGiB: 1, from: {file: x, format: raw}}]}`;
+  const plan = `source: {kind: files}\nprojects: [{name: shop, servers: [${[...Array(300).keys()].map(server).join()}]}]\n`;
+  t.like(readPlan(written(file, plan)).projects[0]!.servers[299], { ports: [{ network: "lan" }] });
+  const bomb = [...Array(9).keys()].map((i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);
+  t.throws(() => readPlan(written(file, `${plan}a0: &a0 1\n${bomb.join("\n")}`)), {
+    message: /plan\.yaml:10: this expands to more than 2000000 values/,
+  });
+});

@@ -1,3 +1,7 @@
+import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
 import test from "ava";
 import { parse } from "yaml";
 import { withContent } from "../../cli/project/yaml-edit";
@@ -71,6 +75,60 @@ test.serial("set and unset change one option, and no other line", async (t) => {
   await site.config("unset nova.cpuAllocationRatio");
   await site.config("set openstack-ha:vips.internal 10.20.0.9");
   t.is(site.read(), edited(text, ["internal: 10.20.0.10", "internal: 10.20.0.9"]));
+});
+
+test.serial("commands that write at once lose nothing, also after one was killed", async (t) => {
+  const site = new Site(t, EXAMPLE);
+  const before = fs.readdirSync(site.folder);
+  const ended = spawnSync(process.execPath, ["--version"]).pid;
+  const lock = path.join(site.folder, ".openstack-ha.lock");
+  const changes = ["haproxy.fall 3", "keystone.processes 6", "region Paris", "corosync.token 9000"];
+  // All of them have read the file when the lock's owner turns out to be dead.
+  fs.symlinkSync(`${process.pid}@${os.hostname()}`, lock);
+  const running = Promise.all(changes.map((each) => site.config(`set ${each}`)));
+  await site.config("check");
+  t.is(site.read(), EXAMPLE);
+  fs.symlinkSync(`${ended}@${os.hostname()}`, `${lock}.dead`);
+  fs.renameSync(`${lock}.dead`, lock);
+  for (const outcome of await running) t.is(outcome.status, 0, outcome.stderr);
+  t.like(optionsOf(site.read()), {
+    haproxy: { fall: 3 },
+    keystone: { processes: 6 },
+    region: "Paris",
+    corosync: { token: 9000 },
+  });
+  t.deepEqual(fs.readdirSync(site.folder), before);
+});
+
+test.serial("set leaves a file that isn't UTF-8 as it is", async (t) => {
+  const site = new Site(t, "");
+  const bytes = Buffer.from(`# größe\n${EXAMPLE}`, "latin1");
+  site.write(bytes);
+  const { status, stderr } = await site.config("set haproxy.fall 3");
+  t.is(status, 2);
+  t.regex(stderr, /Pulumi\.dev\.yaml: expected text in UTF-8/);
+  t.deepEqual(fs.readFileSync(path.join(site.folder, "Pulumi.dev.yaml")), bytes);
+});
+
+test.serial("a full standard output is one error, and a closed one is none", async (t) => {
+  const site = new Site(t, EXAMPLE);
+  const cli = [
+    process.execPath,
+    path.join(__dirname, "../../cli/openstack-ha.js"),
+    "config",
+    "check",
+    "--json",
+  ];
+  t.like(await site.run("/bin/sh", ["-c", '"$@" >/dev/full', "sh", ...cli]), {
+    status: 2,
+    stderr:
+      "error: cannot write to standard output (ENOSPC: no space left on device). Fix: make room there, or send it elsewhere\n",
+  });
+  for (const closed of ['"$@" >&-', 'set -o pipefail; "$@" | :'])
+    t.like(await site.run("/bin/bash", ["--norc", "-c", closed, "sh", ...cli]), {
+      status: 0,
+      stderr: "",
+    });
 });
 
 test.serial("set corrects one mistake in inventory.file, and names the next", async (t) => {

@@ -17,6 +17,7 @@ import { development } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { filesOf, labSpecs } from "./support/rendered";
 import { Site, splitHosts } from "./support/site";
+import { parseYaml } from "../../components/config/yaml";
 
 // Stack files as people type them.
 
@@ -49,6 +50,59 @@ test("the same cloud: saved on Windows", (t) => {
   for (const encoding of ["utf8", "utf16le"] as const) {
     site.write(Buffer.from(`\ufeff${EXAMPLE.replaceAll("\n", "\r\n")}`, encoding));
     t.deepEqual(resolved(site), CLEAN, encoding);
+  }
+});
+
+test("a file that isn't UTF-8 is refused by name", (t) => {
+  const certificate = "ca.pem";
+  const stack = edited(STACK, ["tls/production.example.pem", certificate]);
+  for (const file of ["Pulumi.dev.yaml", "Pulumi.yaml", "hosts.yaml", certificate])
+    for (const encoding of ["latin1", "utf16le"] as const) {
+      const site = new Site(t, stack);
+      site.write(HOSTS, "hosts.yaml");
+      site.write("", certificate);
+      site.write(
+        Buffer.from(
+          `# ${encoding === "latin1" ? "größe" : "no mark"}\n${site.read(file)}`,
+          encoding,
+        ),
+        file,
+      );
+      t.throws(() => resolved(site), {
+        message: new RegExp(`${file}: expected text in UTF-8, got other bytes\\. Fix: .*UTF-8$`),
+      });
+    }
+});
+
+test("a chain of merges adds no level", (t) => {
+  const chain = [...Array(60).keys()].map(
+    (i) => `a${i + 1}: &a${i + 1} {<<: ${i % 2 ? `*a${i}` : `[*a${i}]`}}`,
+  );
+  t.like(parseYaml(["a0: &a0 {id: 1}", ...chain].join("\n"), "f").value, { a60: { id: 1 } });
+});
+
+test("an address may have its network's prefix, and no other", (t) => {
+  const own: Edit = ["id: 21", "id: 21\n      addresses: {management: 10.20.0.21/24}"];
+  for (const prefix of ["/24", "/255.255.255.0"]) {
+    const text = edited(
+      EXAMPLE,
+      ["internal: 10.20.0.10", `internal: 10.20.0.10${prefix}`],
+      own,
+      [/public: [\d.]+/, "$&/24"],
+      [/gateway: [\d.]+/, "$&/24"],
+    );
+    t.deepEqual(resolved(new Site(t, text)), CLEAN);
+  }
+  for (const [vip, message] of [
+    [
+      "10.20.0.10/32",
+      /vips\.internal: 10.20.0.10\/32 has another prefix than the management network 10.20.0.0\/24\. Fix: write 10.20.0.10,/,
+    ],
+    ["10.99.0.10/24", /vips\.internal: 10.99.0.10 is not a host address of the management network/],
+    ["10.20.0.10/33", /is not an IPv4 address/],
+  ] as const) {
+    const site = new Site(t, edited(EXAMPLE, ["internal: 10.20.0.10", `internal: ${vip}`]));
+    t.is(t.throws(() => resolved(site), { instanceOf: ConfigError, message }).lines.length, 1);
   }
 });
 
@@ -101,6 +155,8 @@ const REFUSED: Readonly<Record<string, readonly [Edit, RegExp]>> = {
   "too many bytes": [[/$/, "#".repeat(LIMITS.fileBytes)], /^FILE: expected at most 1048576 bytes/],
   "too many aliases": [[/$/, `a: [&a 1, ${"*a,".repeat(LIMITS.aliases + 1)}]`], /more than 5000 aliases/],
   "nested aliases": [[/$/, `a0: &a0 1\n${nested.join("\n")}`], /expands to more than 200000 values/],
+  "aliases that nest too deeply": [[/$/, `a: [&a0 1, ${[...Array(400).keys()].map((i) => `&a${i + 1} [*a${i}]`).join()}]`], /^FILE:LINE: this alias nests more than 32 levels/],
+  "brackets that would overflow the stack": [["[compute]", "[".repeat(99_999) + "]".repeat(99_999)], /^FILE:LINE: more than 32 levels/],
   "too many levels": [["[compute]", "[".repeat(99) + "]".repeat(99)], /more than 32 levels/],
   "too many hosts": [[/( +)- name: cmp1/, `${"$1- {}\n".repeat(989)}$&`], /at most 1000 hosts, got 1001/],
 };

@@ -12,6 +12,7 @@ import {
   WITH_CEPH,
   writeSite,
 } from "./support/kolla";
+import { checkRanges } from "../../cli/operations/discover/kolla/limits";
 
 // `init --from-kolla`, with the real ansible-inventory: the one on PATH, or else the one that it installs.
 
@@ -377,6 +378,34 @@ test.serial("--inventory names several, and a link to an inventory is no second 
   );
   t.is((both.options.hosts as unknown[]).length, 6);
 });
+
+test.serial(
+  "ranges and aliases past a limit are refused before Ansible expands them",
+  async (t) => {
+    for (const hosts of ["n[1:99999999]", "r[a:z]n[01:40]:2222", "a[1:600]\nb[1:600] x=1"])
+      await t.throwsAsync(converted(t, "", { multinode: `[control]\nctl1\n[compute]\n${hosts}` }), {
+        message: /multinode:[45]: expected at most 1000 hosts, got ranges with more\. Fix/,
+      });
+    const bomb = [...Array(9).keys()].map((i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);
+    await t.throwsAsync(converted(t, ["a0: &a0 1", ...bomb].join("\n")), {
+      message: /globals.yml:\d+: this expands to more than 200000 values/,
+    });
+    t.throws(
+      () => {
+        checkRanges("compute:\n  hosts:\n    n[0:1000]:", "hosts.yml");
+      },
+      {
+        message: /^hosts.yml:3: /,
+      },
+    );
+    t.notThrows(() => {
+      checkRanges(
+        "[a:children]\nn[1:1000]\nn[1:500] key=k[0:4096]\nn[1:999:2]\n# n[1:5000]\nv: '{{ x[0:4096] }}'",
+        "hosts",
+      );
+    });
+  },
+);
 
 test.serial("a missing, broken or second file is one error, without its content", async (t) => {
   await t.throwsAsync(convertFolder(writeSite(t, {})), { message: /expected globals.yml/ });

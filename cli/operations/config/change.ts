@@ -6,8 +6,8 @@ import { BUILT_IN } from "../../../components/services";
 import { ROOT } from "../../../components/util/paths";
 import { pulumi } from "../../../components/core/pulumi";
 import { editableStack } from "../../project/stack";
-import { planEdit } from "../../project/stack-edit";
-import { keepingLayout, keyFor, writeProjectFile } from "../../project/stack-write";
+import { applyEdit, planEdit } from "../../project/stack-edit";
+import { keyFor, throughCopy } from "../../project/stack-write";
 import { ensureStack } from "../../project/state";
 import { checked } from "./check";
 import { refuseUnknown } from "./option-path";
@@ -38,13 +38,11 @@ export async function setOption(
     setSecret(stack, option, text);
     return;
   }
-  const { file, after, source } = planEdit(
-    stack,
-    option,
-    typedValue(current.catalogue, option, text),
-  );
-  review(stack, source, (mistake) => isAbout(mistake, option));
-  writeProjectFile(file, after);
+  applyEdit(() => {
+    const edit = planEdit(stack, option, typedValue(current.catalogue, option, text));
+    review(stack, edit.source, (mistake) => isAbout(mistake, option));
+    return edit;
+  });
 }
 
 export function unsetOption(stack: string, option: Path): void {
@@ -53,14 +51,19 @@ export function unsetOption(stack: string, option: Path): void {
     throw new Error(
       "seed: all passwords and keys of the cloud are derived from it. Fix: if the stack has no cloud, delete it in an editor",
     );
-  const { file, before, after, source } = planEdit(stack, option, undefined);
-  if (before === after) {
-    refuseUnknown(option, source);
-    console.error(`${file} doesn't set ${name}`);
-    return;
-  }
-  review(stack, source, ({ path, what }) => path === name && what.startsWith("is missing"));
-  writeProjectFile(file, after);
+  applyEdit(() => {
+    const edit = planEdit(stack, option, undefined);
+    if (edit.before === edit.after) {
+      refuseUnknown(option, edit.source);
+      console.error(`${edit.file} doesn't set ${name}`);
+    } else
+      review(
+        stack,
+        edit.source,
+        ({ path, what }) => path === name && what.startsWith("is missing"),
+      );
+    return edit;
+  });
 }
 
 function setSecret(stack: string, option: Path, text: string): void {
@@ -70,10 +73,11 @@ function setSecret(stack: string, option: Path, text: string): void {
   review(stack, withFiles(BUILT_IN, options, ROOT), (mistake) => isAbout(mistake, option));
   // The first command on a new stack can be this one.
   ensureStack(stack);
-  keepingLayout(stack, () => {
+  throughCopy(stack, (place) => {
     pulumi(
       ["config", "set", "--stack", stack, "--secret", "--path", [key, ...rest].join(".")],
       `${text}\n`,
+      place,
     );
   });
 }

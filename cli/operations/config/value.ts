@@ -1,17 +1,21 @@
 import * as readline from "node:readline/promises";
-import { text } from "node:stream/consumers";
+import { buffer } from "node:stream/consumers";
 import type { Catalogue } from "../../../components/config/catalogue";
 import { acceptedSchema, schemaAt } from "../../../components/config/schema";
 import { type Notes, respellAt } from "../../../components/config/spelling";
 import type { Path } from "../../../components/config/tree";
 import { parseYaml } from "../../../components/config/yaml";
+import { decodeText } from "../../../components/config/text-file";
 
 /** The value of `config set`. */
 
 /** From standard input, without its last line break. A terminal doesn't show a secret. */
 export async function askValue(secret: boolean): Promise<string> {
   const { stdin: input, stderr } = process;
-  if (!input.isTTY) return (await text(input)).replaceAll("\r\n", "\n").replace(/\n$/, "");
+  if (!input.isTTY)
+    return decodeText(await buffer(input), "standard input")
+      .replaceAll("\r\n", "\n")
+      .replace(/\n$/, "");
   const terminal = readline.createInterface({ input, terminal: secret });
   stderr.write("value: ");
   try {

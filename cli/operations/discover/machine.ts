@@ -1,5 +1,4 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { collect } from "../../../components/util/process";
 import { isRsa, NEW_KEYS, RSA_FOUND } from "../../../components/guards/host-keys";
@@ -9,6 +8,7 @@ import {
   parseRefusal,
   sectionsOf,
 } from "../../../components/guards/precheck/facts";
+import { discard, privateFolder } from "../../../components/util/files";
 
 /** What a server says of itself over SSH. */
 export interface Machine {
@@ -58,7 +58,7 @@ export async function lookAt(targets: readonly string[], sshConfig?: string): Pr
     throw new Error(
       `--discover: expected [USER@]HOST[:PORT], got ${JSON.stringify(odd)}. Fix: write one such as root@10.20.0.11`,
     );
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-discover-"));
+  const folder = privateFolder("discover");
   const ask = async (target: string): Promise<Machine | string> => {
     const [host = "", port] = target.split(":");
     const to = [...(sshConfig ? ["-F", sshConfig] : []), ...(port ? ["-p", port] : []), host];
@@ -89,7 +89,7 @@ export async function lookAt(targets: readonly string[], sshConfig?: string): Pr
       );
     return answers as Machine[];
   } finally {
-    fs.rmSync(folder, { recursive: true });
+    discard(folder);
   }
 }
 

@@ -4,14 +4,18 @@ import * as path from "node:path";
 import * as yaml from "yaml";
 import { z } from "zod";
 import { formatPath } from "../../../components/config/errors";
-import { readText } from "../../../components/config/yaml";
+import { readText } from "../../../components/config/text-file";
 import { printable } from "../../../components/util/text";
+import { checkStructure, linesOf } from "../../../components/config/yaml";
+import { LIMITS } from "../../../components/config/limits";
+import { writePrivate } from "../../../components/util/files";
 
 /** The file that `import plan` writes, a person reviews, and `import run` carries out. docs/import.md describes its keys. */
 
 export const FORMATS = ["qcow2", "raw", "vhdx", "vmdk"] as const;
 /** Chosen: a server takes about a kilobyte. */
-const MOST_BYTES = 16 * 2 ** 20;
+/** Chosen: ten aliases for each of 2,000 servers, and the values that fit into the largest file. */
+const PLAN_LIMITS = { aliases: 20_000, depth: LIMITS.depth, values: 2_000_000 };
 
 const text = z.string({
   error: ({ input }) =>
@@ -267,25 +271,26 @@ function* contradictions({ flavors, projects, source }: Plan): Generator<Mistake
 export function readPlan(name: string): Plan {
   if (!fs.existsSync(name))
     throw new Error(`there is no plan ${name}. Fix: write one with ./cloud import plan`);
-  const lineCounter = new yaml.LineCounter();
-  const document = yaml.parseDocument(readText(name, name, MOST_BYTES), {
+  const { at: line, lineCounter, placeOf } = linesOf(name);
+  const document = yaml.parseDocument(readText(name, name, LIMITS.otherFileBytes), {
     lineCounter,
     merge: true,
     prettyErrors: false,
+    uniqueKeys: false,
   });
-  const line = (offset = 0): string => `${name}:${lineCounter.linePos(offset).line}`;
   const [invalid] = document.errors;
   if (invalid)
     throw new Error(
       `${line(invalid.pos[0])}: invalid YAML (${invalid.message}). Fix: check indentation and quotes`,
     );
+  checkStructure(document, placeOf, PLAN_LIMITS);
   function refuse([at, what]: Mistake): never {
     const nodes = at.map((_, i) => document.getIn(at.slice(0, i + 1), true));
     const place = [line(nodes.findLast(yaml.isNode)?.range?.[0]), formatPath(at)].filter(Boolean);
     throw new Error(printable(`${place.join(": ")}: ${what}. Fix: correct it, see docs/import.md`));
   }
 
-  const { data, error } = plan.safeParse(document.toJS());
+  const { data, error } = plan.safeParse(document.toJS({ maxAliasCount: -1 }));
   if (error) {
     // A misspelt key is also a missing one.
     const issue = error.issues.find(({ code }) => code === "unrecognized_keys") ?? error.issues[0]!;
@@ -315,7 +320,7 @@ export function writePlan(name: string, draft: Draft<Plan>): void {
         : undefined,
   });
   // Users keep all sorts of things in metadata.
-  fs.writeFileSync(name, document.toString({ lineWidth: 0 }), { mode: 0o600 });
+  writePrivate(name, document.toString({ lineWidth: 0 }));
 }
 
 /** The plan with only these servers, by name or id, and without the volumes and images that belong to none. No name means all. */

@@ -1,9 +1,8 @@
 import type { HostConfig } from "../../../components/config";
 import type { Path } from "../../../components/config/tree";
 import { columns, plural, printable } from "../../../components/util/text";
-import { planHostEdit } from "../../project/stack-edit";
+import { applyEdit, planHostEdit } from "../../project/stack-edit";
 import { programArguments } from "../../project/stack-file";
-import { writeProjectFile } from "../../project/stack-write";
 import { confirm, knownHost } from "../../terminal";
 import { type Facts, gib } from "./facts";
 import type { InstallOptions } from "./install";
@@ -63,8 +62,7 @@ export async function inspect(
       const shown = `${option.join(".")} of ${host.name} to ${JSON.stringify(value)}`;
       if (programArguments.has(stack)) console.log(`Set ${shown} in your program.`);
       else {
-        const { after, file } = planHostEdit(stack, host.name, option, value);
-        writeProjectFile(file, after);
+        const { file } = applyEdit(() => planHostEdit(stack, host.name, option, value));
         console.log(`CHECK in ${file}: set ${shown}`);
       }
     }

@@ -8,8 +8,7 @@ import { storageObjections } from "../../../components/guards/storage-life";
 import { plainPublicKey, plainSecret } from "../../../components/secrets";
 import { tar } from "../../../components/util/tar";
 import { columns, plural, printable } from "../../../components/util/text";
-import { planHostEdit } from "../../project/stack-edit";
-import { writeProjectFile } from "../../project/stack-write";
+import { applyEdit, planHostEdit } from "../../project/stack-edit";
 import { ask, confirm, knownHost } from "../../terminal";
 import type { Disk, Facts } from "./facts";
 import { INSTALLED, systemFiles } from "./files";
@@ -203,8 +202,7 @@ async function write(
 /** The system that its operator installed had a key of its own. The new one gets its key from the seed. */
 function forgetOwnKey(stack: string, { name, ssh }: HostConfig): void {
   if (ssh.hostKey === undefined) return;
-  const { after, file } = planHostEdit(stack, name, ["ssh", "hostKey"], undefined);
-  writeProjectFile(file, after);
+  const { file } = applyEdit(() => planHostEdit(stack, name, ["ssh", "hostKey"], undefined));
   console.log(`removed the former host key of ${name} from ${file}`);
 }
 

@@ -12,6 +12,7 @@ import { quoted } from "../../../components/util/text";
 import type { Call, Logins } from "../logins";
 import { type Facts, parseFacts } from "./facts";
 import { installerFiles, kernelOptions, networkPlan, SEARCH_UNIT } from "./files";
+import { discardAtExit } from "../../../components/util/files";
 
 /** What this machine remembers of a host's installer, so that a second run can go on. */
 interface Note {
@@ -87,6 +88,8 @@ export class Installer {
       `${host.name}.tar`,
       tar(installerFiles(cloud, host, key, await logins.publicKey())),
     );
+    // It has the installer's key, also when it is half written.
+    discardAtExit(`${iso}.new`);
     const { status, stderr } = await collect(scriptPath("install/medium"), [
       built,
       files,

@@ -1,6 +1,5 @@
 import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
-import * as os from "node:os";
 import * as path from "node:path";
 import { asRoot } from "../../core/document";
 import { scriptFile } from "../../core/document";
@@ -27,6 +26,7 @@ import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { redfishUrl } from "../../core/url";
 import { packagesNeeded } from "./packages";
 import { cephDevices } from "../../config/hosts";
+import { discard, privateFolder } from "../../util/files";
 
 /** Asks all hosts and BMCs at once, and changes nothing on them. */
 
@@ -43,7 +43,7 @@ export interface Access {
 
 export async function gather(cloud: Cloud, access: Access): Promise<Facts> {
   // For as long as it takes, readable by nobody else.
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-precheck-"));
+  const folder = privateFolder("precheck");
   try {
     const put = (name: string, content: string): void => {
       fs.writeFileSync(path.join(folder, name), content, { mode: 0o600 });
@@ -58,7 +58,7 @@ export async function gather(cloud: Cloud, access: Access): Promise<Facts> {
     const hosts = Object.fromEntries(answers);
     return { hosts, bmcs: await bmcFacts(cloud, hosts, config, access.passwords) };
   } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
+    discard(folder);
   }
 }
 

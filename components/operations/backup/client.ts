@@ -1,11 +1,10 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
-import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../config";
 import { collect } from "../../util/process";
 import { BACKUP_SECONDS } from "./backup";
 import { RELEASE_TAG, repositoryFiles } from "./repository";
 import { plainSecret } from "../../secrets";
+import { discard, privateFolder } from "../../util/files";
 
 export interface Snapshot {
   readonly id: string;
@@ -80,13 +79,10 @@ export class Repository {
     input?: Buffer,
   ): Promise<string> {
     const { cloud, location, secrets } = this;
-    const folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-backup-"));
-    const remove = (): void => {
-      fs.rmSync(folder, { force: true, recursive: true });
-    };
+    const folder = privateFolder("backup");
     // Ctrl-C ends restic, and then the secrets are removed.
     const wait = (): void => undefined;
-    process.on("SIGINT", wait).on("exit", remove);
+    process.on("SIGINT", wait);
     try {
       for (const [file, { content, mode }] of Object.entries(
         repositoryFiles(cloud, folder, location),
@@ -119,8 +115,8 @@ export class Repository {
         `cannot ${input ? "write to" : "read"} ${location}: ${stderr.trim().split("\n")[0]!}. Fix: ${fix}`,
       );
     } finally {
-      process.off("SIGINT", wait).off("exit", remove);
-      remove();
+      process.off("SIGINT", wait);
+      discard(folder);
     }
   }
 }

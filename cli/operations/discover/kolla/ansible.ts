@@ -1,12 +1,13 @@
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { isScalar, isSeq, parseDocument } from "yaml";
 import { isMap } from "../../../../components/config/tree";
-import { readText } from "../../../../components/config/yaml";
+import { readText } from "../../../../components/config/text-file";
 import { scriptPath } from "../../../../components/util/paths";
 import { collect } from "../../../../components/util/process";
 import { filesBelow, isFile, isFolder, partsOf, VARIABLE_FOLDERS } from "./files";
+import { checkAliases, checkRanges } from "./limits";
+import { discard, privateFolder } from "../../../../components/util/files";
 
 /**
  * Lets ansible-inventory read a site. It gets copies of the files that are data, and none of the site's settings for Ansible, so it
@@ -37,7 +38,7 @@ export async function readSite(
   defaults: readonly string[],
 ): Promise<Reading> {
   const program = await findProgram();
-  const copy = new Copy(program, fs.mkdtempSync(path.join(os.tmpdir(), "kolla-")));
+  const copy = new Copy(program, privateFolder("kolla"));
   try {
     for (const [i, file] of globals.entries())
       copy.add(file, `globals/host_vars/site/${String(i).padStart(4, "0")}.yml`);
@@ -53,7 +54,7 @@ export async function readSite(
     const { originals, skipped } = copy;
     return { ...inventory, globals: extra, overridden, read: [...originals.values()], skipped };
   } finally {
-    fs.rmSync(copy.folder, { recursive: true });
+    discard(copy.folder);
   }
 }
 
@@ -112,14 +113,16 @@ class Copy {
 
   /** Whether it is data. */
   add(file: string, name: string, listsHosts = false): boolean {
-    const text = readText(file, file);
+    const text = readText(file);
     const why = text.startsWith("$ANSIBLE_VAULT")
       ? "is encrypted"
-      : listsHosts && /^#!|\0|^plugin: *\S/m.test(text)
+      : listsHosts && /^#!|^plugin: *\S/m.test(text)
         ? "is a script, or needs a plugin"
         : undefined;
     if (why) this.skipped.push([file, why]);
     else {
+      if (listsHosts) checkRanges(text, file);
+      checkAliases(text, file);
       this.write(name, text);
       this.originals.set(name, file);
     }
@@ -134,7 +137,7 @@ class Copy {
     return partsOf(inventory).flatMap((file, i) => {
       const copy = `${name}/${i}${path.extname(file).replace(/\W/g, ".")}`;
       // Ansible refuses a file that has only comments.
-      const isEmpty = !/^\s*(?!---)[^\s#;]/m.test(readText(file, file));
+      const isEmpty = !/^[ \t]*(?!---)[^\s#;]/m.test(readText(file));
       return !isEmpty && this.add(file, copy, true) ? copy : [];
     });
   }

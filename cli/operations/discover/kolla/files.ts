@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { readText } from "../../../../components/config/yaml";
+import { readText } from "../../../../components/config/text-file";
 
 /** Finds the files of a site of kolla-ansible. */
 
@@ -66,7 +66,7 @@ function hasControl(file: string): boolean {
     /^[\w-]+(?:\.(?:ini|json|ya?ml))?$/.test(path.basename(file)) &&
     !/^(?:globals|passwords)/.test(path.basename(file)) &&
     isFile(file) &&
-    /^\s*(?:\[control(?::children)?\]|"?control"?:)/m.test(readText(file, file))
+    /^[ \t]*(?:\[control(?::children)?\]|"?control"?:)/m.test(readText(file))
   );
 }
 

@@ -1,5 +1,5 @@
 import * as path from "node:path";
-import { readText } from "../../../../components/config/yaml";
+import { readText } from "../../../../components/config/text-file";
 import { filesBelow } from "./files";
 import type { Settings } from "./settings";
 

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
-import { readText } from "../../../../components/config/yaml";
+import { readText } from "../../../../components/config/text-file";
 import type { DiskFile } from "../plan";
 import { digest, isInstalled, output } from "../tools";
 import { type Machine, measured } from "./machine";
@@ -19,8 +19,8 @@ interface Setting {
 
 /** Snapshots and pending changes follow in sections, and are left out. */
 function settingsOf(file: string): Setting[] {
-  const lines = readText(file, file)
-    .replace(/^\s*\[[^]*/m, "")
+  const lines = readText(file)
+    .replace(/^[ \t]*\[[^]*/m, "")
     .split("\n");
   return lines.flatMap((line, i) => {
     const place = `${file}:${i + 1}`;

@@ -5,9 +5,10 @@ import * as yaml from "yaml";
 import { z } from "zod";
 import { ApiError, OpenStack } from "../../../../../components/access/openstack";
 import { chooseAmong } from "../../../../../components/config/errors";
-import { readText } from "../../../../../components/config/yaml";
+import { readText } from "../../../../../components/config/text-file";
 import { askSecret } from "../../../../terminal";
 import type { Plan } from "../../plan";
+import { checkStructure, linesOf } from "../../../../../components/config/yaml";
 
 /** The other cloud's administrator, from clouds.yaml. */
 
@@ -52,13 +53,21 @@ function entryOf({ cloud, file }: Origin): z.output<typeof entry> {
   if (!fs.existsSync(file))
     throw new Error(`there is no ${file}. Fix: correct source.file in the plan`);
   // Every value stays text, also a password of digits.
-  const document = yaml.parseDocument(readText(file, file), { schema: "failsafe", merge: true });
+  const { lineCounter, placeOf } = linesOf(file);
+  const document = yaml.parseDocument(readText(file), {
+    schema: "failsafe",
+    merge: true,
+    lineCounter,
+  });
   // The parser's message would quote the line.
   if (document.errors[0])
     throw new Error(
       `${file}:${document.errors[0].linePos![0].line}: invalid YAML. Fix: check indentation and quotes`,
     );
-  const clouds = (document.toJS() as { clouds?: Record<string, unknown> } | null)?.clouds ?? {};
+  checkStructure(document, placeOf);
+  const clouds =
+    (document.toJS({ maxAliasCount: -1 }) as { clouds?: Record<string, unknown> } | null)?.clouds ??
+    {};
   if (!Object.keys(clouds).includes(cloud))
     throw new Error(
       `${file} has no cloud ${cloud}. Fix: ${chooseAmong(cloud, Object.keys(clouds))}`,
@@ -98,7 +107,7 @@ export async function logIn(origin: Origin): Promise<OpenStack> {
           },
       vip: vip?.startsWith("internal") ? "internal" : "public",
       region,
-      authority: authority && fs.readFileSync(authority, "utf8"),
+      authority: authority && readText(authority),
       fix: `${fix}, also its cacert`,
     });
   } catch (error) {
