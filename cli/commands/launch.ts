@@ -41,7 +41,12 @@ export async function run(stack: string, options: Options, name: string): Promis
   await servers.prepare();
   const server = await servers.bootNamed(name, options.flavor);
   console.log(`${name} boots at ${server.floating}`);
-  await servers.reached(server);
+  await servers.reached(server).catch((error: unknown) => {
+    throw new Error(
+      `${(error as Error).message}. The server stays. Fix: see \`openstack console log show ${server.id}\`. To delete it: ./cloud launch ${name} --delete`,
+      { cause: error },
+    );
+  });
   const key = path.relative(process.cwd(), path.join(keyFolder(stack), "key"));
   console.log(`log in  ssh -i ${key} ${servers.user}@${server.floating}`);
   console.log(forThisStack(`delete  ./cloud launch ${name} --delete -s ${stack}`));

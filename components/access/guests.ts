@@ -1,12 +1,13 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import * as os from "node:os";
 import * as path from "node:path";
 import { TEST_IMAGE } from "../config/images";
 import { eventually, Final, ignoring, type Json, type OpenStack, type Thing } from "./openstack";
 import { cloudFolder } from "../util/paths";
 import { collect } from "../util/process";
 import { stretched } from "../core/time";
+import { discard, privateFolder } from "../util/files";
+import { type Booting, whileBooting } from "./booting";
 
 /** Servers (VMs) for commands, tests and benches: a network with a router, floating addresses, volumes, and ssh into them. */
 
@@ -17,8 +18,8 @@ const VOLUME = "volumev3";
 export const SMALLEST = "m1.nano";
 /** The account of the test image. */
 const USER = "debian";
-/** An emulated server on a busy machine takes a minute and a half to boot. */
-const BOOT_SECONDS = 300;
+/** Until Nova has started a server. */
+const START_SECONDS = 300;
 /** Of each server that is not reached. */
 const CONSOLE_LINES = 80;
 
@@ -75,7 +76,7 @@ export class Guests {
     private readonly api: OpenStack,
     private readonly prefix: string,
     /** Where the servers' key is. */
-    private readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "openstack-ha-guests-")),
+    private readonly folder = privateFolder("guests"),
   ) {}
 
   private readonly isOurs = ({ name }: Thing): boolean =>
@@ -236,7 +237,7 @@ export class Guests {
   }
 
   async isActive(id: string): Promise<Json> {
-    return eventually(`server ${id} ACTIVE`, BOOT_SECONDS, async () => {
+    return eventually(`server ${id} ACTIVE`, START_SECONDS, async () => {
       const server = await this.api.get<Json>(COMPUTE, `/servers/${id}`, "server");
       if (server.status === "ERROR") {
         const fault = server.fault as { message?: string } | undefined;
@@ -247,15 +248,21 @@ export class Guests {
     });
   }
 
-  /** It answers to ping, and then to ssh. */
-  async reached({ floating }: Guest): Promise<void> {
-    await eventually(`an answer to ping from ${floating}`, BOOT_SECONDS, async () => {
+  /**
+   * It answers to ping, and then to ssh.
+   * @param say Gets a line each minute while the server's console shows that it still boots.
+   */
+  async reached({ floating, id, name }: Guest, say: Booting["say"] = console.error): Promise<void> {
+    await whileBooting({ name, say, console: () => this.console(id) }, async () => {
       const ping = await collect("ping", ["-n", "-c", "1", "-W", "1", floating]);
-      return ping.status === 0 || undefined;
-    });
-    await eventually(`ssh at ${floating}`, BOOT_SECONDS, async () => {
+      if (ping.status !== 0) throw new Error(`no answer to ping from ${floating}`);
       await this.ssh(floating, "true", 20);
-      return true;
+    });
+  }
+
+  private console(id: string): Promise<string> {
+    return this.api.post<string>(COMPUTE, `/servers/${id}/action`, "output", {
+      "os-getConsoleOutput": { length: CONSOLE_LINES },
     });
   }
 
@@ -266,11 +273,9 @@ export class Guests {
     const ports = await api.get<Json[]>(NETWORK, "/v2.0/ports", "ports");
     const consoles = await Promise.all(
       servers.filter(this.isOurs).map(async ({ id, name }) => {
-        const output = await api
-          .post<string>(COMPUTE, `/servers/${id}/action`, "output", {
-            "os-getConsoleOutput": { length: CONSOLE_LINES },
-          })
-          .catch((error: unknown) => `no console: ${String(error)}`);
+        const output = await this.console(id).catch(
+          (error: unknown) => `no console: ${String(error)}`,
+        );
         return `== console of ${name}\n${output}`;
       }),
     );
@@ -403,6 +408,6 @@ export class Guests {
 
   /** Forget the key. */
   close(): void {
-    fs.rmSync(this.folder, { recursive: true, force: true });
+    discard(this.folder);
   }
 }

@@ -49,7 +49,7 @@ export async function firstServers(
     say(`two servers run, at ${one.floating} and ${two.floating}`);
     const [volume, answers] = await Promise.all([
       volumeTypes(cloud).length > 0 ? guests.volume("volume") : undefined,
-      Promise.allSettled([one, two].map((each) => guests.reached(each))),
+      Promise.allSettled([one, two].map((each) => guests.reached(each, say))),
     ]);
     const failed = answers.flatMap((answer) =>
       answer.status === "rejected" ? [(answer.reason as Error).message] : [],

@@ -134,7 +134,7 @@ async function migrate({ cloud, login, say }: Drill): Promise<string> {
   const api = await login();
   return withGuests(api, "openstack-ha-drill", async (guests) => {
     const guest = await guests.boot("server");
-    await guests.reached(guest);
+    await guests.reached(guest, say);
     const bootId = (): Promise<string> =>
       eventually("the server's boot id", 120, () =>
         guests.ssh(guest.floating, "cat /proc/sys/kernel/random/boot_id"),
