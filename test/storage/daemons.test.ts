@@ -1,4 +1,5 @@
 import test from "ava";
+import { RUNNER, scriptFile } from "../../components/core/document";
 import { readStackFile } from "../fixtures/config/fixtures";
 import { planOf, type Planned } from "../unit/support/plan";
 import { Cluster } from "./support/cluster";
@@ -72,6 +73,26 @@ test.serial("one host: its monitor is recovered from the OSDs, even at other pat
   t.is(await cluster.on("all", OSDS), osds);
   t.notRegex(await cluster.on("all", "cat /var/log/openstack-ha/*"), /AQ[\w+/]{36}==/);
   t.log(await cluster.on("all", "ceph health detail"));
+});
+
+test.serial("one host: a trash that has entries gets no schedule until it is empty", async (t) => {
+  const up = (): Promise<string> => upAlone("/dev/a", "/dev/b");
+  const schedules = (): Promise<string> => cluster.on("all", "rbd trash purge schedule ls -R");
+  await cluster.on(
+    "all",
+    "rbd trash purge schedule rm --pool volumes && rbd create --size 1 volumes/old && rbd trash mv volumes/old",
+  );
+  t.notRegex(await up(), /schedule/);
+  t.notRegex(await schedules(), /volumes/);
+  const notices = JSON.stringify({
+    step: { service: "ceph", stage: "notices", host: "all" },
+    params: { purged: ["images", "volumes"] },
+    script: ["lib/notices.sh", "ceph/notices.sh"].map(scriptFile).join("\n"),
+  });
+  t.regex(await cluster.on("all", RUNNER, notices), /trash of volumes, which has 1 entries/);
+  await cluster.on("all", "rbd trash restore volumes/$(rbd trash ls volumes | cut -d ' ' -f 1)");
+  t.regex(await up(), /schedule for the trash of volumes/);
+  t.regex(await schedules(), /volumes/);
 });
 
 test.serial("one host: the only copy moves off a disk before its OSD is removed", async (t) => {

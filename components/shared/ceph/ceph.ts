@@ -25,7 +25,7 @@ import { capabilities, clusterOf } from "../ceph-client/cluster";
 import { operatorOptions } from "../../core/options";
 import { cephDevices } from "../../config/hosts";
 import { luksFiles, luksScripts, luksSecrets } from "./luks";
-import { operations } from "./operations";
+import { operations, purgedPools } from "./operations";
 import { restoredParam } from "./restored";
 
 const MSGR2 = encrypted("msgr2 secure, a key of Ceph");
@@ -185,9 +185,7 @@ export const ceph: Service = {
           leads: leader(cloud) === host.name,
           metrics_address: usesTls(cloud) ? LOOPBACK : "",
           metrics: cloud.monitoring.enabled,
-          purged: poolClasses(cloud)
-            .map(([pool]) => pool)
-            .filter((pool) => pool !== clusterOf(cloud).pools.vms),
+          purged: purgedPools(cloud),
           size: cloud.ceph.replicas,
         },
         script: [CLIENT, "ceph/classes.sh"],

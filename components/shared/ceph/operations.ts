@@ -1,8 +1,18 @@
+import type { Cloud } from "../../config";
 import type { Operations } from "../../core/operations";
+import { clusterOf } from "../ceph-client/cluster";
+
+/** The pools in which Glance and Cinder use the trash. */
+export function purgedPools(cloud: Cloud): string[] {
+  const { pools, tiers } = clusterOf(cloud);
+  return [...Object.values(pools), ...tiers.map(({ pool }) => pool)].filter(
+    (pool) => pool !== pools.vms,
+  );
+}
 
 export const operations: Operations = {
   metricsPort: 9283,
-  notices: { script: "ceph/notices.sh" },
+  notices: { script: "ceph/notices.sh", params: (cloud) => ({ purged: purgedPools(cloud) }) },
   backup: { script: "ceph/backup.sh" },
   update: { scripts: ["ceph/update.sh"] },
   // The manager's exporter restarts whenever it reconnects to a monitor. A missed scrape must not end an alert.
