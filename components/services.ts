@@ -197,6 +197,7 @@ const PURPOSES: Purposes<ServiceName> = {
   networks: "neutron",
   content: ["glance", "nova", "neutron", "cinder"],
   drains: ["nova-compute", "ceph"],
+  evacuates: "nova",
   environment: "release",
   backup: "backup",
   savedBeforeUpgrade: ["ovn"],

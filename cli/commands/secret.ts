@@ -11,7 +11,7 @@ import {
   warningOf,
 } from "../operations/rotation/advice";
 import { addNextSeed, forgetNextSeed, promoteSeed } from "../operations/rotation/seeds";
-import { moveServers, staleServers } from "../operations/rotation/servers";
+import { moveStaleServers, staleServers } from "../operations/rotation/servers";
 import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
 import { unlock } from "../project/backend";
 import { recoverLostSeed, recoverSeed } from "../project/recovery";
@@ -75,7 +75,7 @@ async function rotate(stack: string, state: State, yes?: boolean): Promise<numbe
       );
       throw error;
     });
-    await moveServers(stackCloud(stack), console.log);
+    await moveStaleServers(stackCloud(stack), console.log);
     promoteSeed(stackCloud(stack));
   }
   await apply();

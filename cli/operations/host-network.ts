@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { isIPv4 } from "node:net";
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
-import { eventually, OpenStack } from "../../components/access/openstack";
+import { eventually } from "../../components/access/openstack";
 import { HostError, needHostFiles } from "../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../components/config";
 import { stretched } from "../../components/core/time";
@@ -13,7 +13,6 @@ import { tar } from "../../components/util/tar";
 import { quoted } from "../../components/util/text";
 import { FOUND_PROBLEM, Problem } from "../program";
 import { stackCloud } from "../project/stack";
-import { stackOutputs } from "../project/state";
 import { confirm, knownHost } from "../terminal";
 import { BOOT_SECONDS } from "./install/installer";
 import { Session } from "./install/session";
@@ -157,13 +156,7 @@ export async function hostNetwork(
   if (known.some((each) => each.name === host.name)) {
     needHostFiles(stack);
     const deployed = stackCloud(stack);
-    await reboot(
-      deployed,
-      [knownHost(deployed, name)],
-      () => OpenStack.admin(stackOutputs(stack)),
-      console.log,
-      restart,
-    );
+    await reboot(deployed, [knownHost(deployed, name)], console.log, restart);
   } else await restart();
   return 0;
 }

@@ -15,5 +15,11 @@ export function restoreOf({
   return applies ? restore : undefined;
 }
 
+/** On each controller, from a restore until its records are repaired. While it exists, the cloud is closed. */
+export const CLOSED = "/var/lib/openstack-ha/closed";
+
+/** At each VIP, HAProxy answers this path with 503 while the cloud is closed, and otherwise with 204. */
+export const CLOSED_PATH = "/openstack-ha/closed";
+
 export const tagOf = ({ id, rebuild }: { id: string; rebuild: number }): string =>
   `restore-${id.slice(0, 8)}-${rebuild}`;

@@ -33,6 +33,8 @@ export interface Purposes<Name extends string = string> {
   readonly content: readonly Name[];
   /** Their steps `start` empty a drained host. */
   readonly drains: readonly Name[];
+  /** Its step `evacuate` takes the last servers from a drained host. */
+  readonly evacuates: Name;
   /** It puts the release's code on a host. */
   readonly environment: Name;
   readonly backup: Name;

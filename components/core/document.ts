@@ -58,7 +58,11 @@ export interface StepDocument {
 export type Answers = Readonly<Record<string, string>>;
 
 /** The stages of every service, the same for all; a service leaves out what it has no need of. `stop` follows its removal. */
-export type Stage = "install" | "configure" | "bootstrap" | "start" | "verify" | "stop" | MoveStage;
+export type Stage =
+  "install" | "configure" | "bootstrap" | "start" | "verify" | "stop" | DrainStage | MoveStage;
+
+/** Only while a compute host is drained. */
+type DrainStage = "drain" | "evacuate";
 
 /** Only in a cloud that has changed its release (components/engine/moves.ts). */
 export const MOVE_STAGES = ["check", "backup", "expand", "halt", "revert", "contract"] as const;
@@ -154,6 +158,8 @@ const DEFAULT_TIMEOUT: Readonly<Record<Stage, number>> = {
   start: TURN_SECONDS,
   verify: 300,
   stop: 600,
+  drain: 600,
+  evacuate: 600,
   // These go through whole tables.
   check: 3600,
   backup: 4 * 3600,

@@ -210,6 +210,8 @@ export interface StagePlan {
   readonly content: (
     target: Target,
   ) => Omit<StepContent, "files"> & { readonly files?: ServiceFiles };
+  /** Only these of the service's hosts have it. Default all. */
+  readonly on?: (cloud: Cloud, host: Host) => boolean;
   /** Steps that it waits for on the same host, besides the stage before it. */
   readonly after?: readonly StepName[];
   /** Steps that it waits for on all hosts. */

@@ -24,8 +24,7 @@ export function secretNames(context: Context, host: Host): readonly string[] {
   const names = servicesOf(context.cloud, active).flatMap((entry) =>
     stagesOf(entry).flatMap((stage) => {
       const { files = {}, secrets = [] } = contentOf(context, entry, stage, active);
-      const ofDrain = host.state === "drained" ? entry.check(context.cloud, host).secrets : [];
-      return [...secretsIn(files), ...secrets, ...(ofDrain ?? [])];
+      return [...secretsIn(files), ...secrets];
     }),
   );
   return [...new Set(names)].sort();
@@ -72,6 +71,10 @@ function rendered(files: ServiceFiles, cloud: Cloud, host: Host): Files {
 
 export function planOf(entry: Service, stage: Stage): StagePlan {
   return entry.stages[stage] ?? { content: (target) => installContent(entry, target) };
+}
+
+export function hasStage(cloud: Cloud, entry: Service, stage: Stage, host: Host): boolean {
+  return planOf(entry, stage).on?.(cloud, host) ?? true;
 }
 
 export function stagesOf({ stages }: Service): readonly Stage[] {

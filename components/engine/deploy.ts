@@ -133,6 +133,7 @@ export class Deployment {
       const steps = [
         ...order.here(`${purposes.host}.configure`, host),
         ...drains.flatMap((name) => order.here(`${name}.start`, host)),
+        ...(host.state === "drained" ? order.onAll(`${purposes.evacuates}.evacuate`) : []),
       ];
       new Member(cloud, host, host.state === "absent" ? [] : this.before(host, steps), inCloud);
     }

@@ -8,7 +8,7 @@ import type { History } from "../release/history";
 import { Moves } from "./moves";
 import { offersTls } from "../core/tls-stages";
 import type { BundleKind } from "../core/bundle";
-import { contentOf, planOf, stagesOf } from "./contents";
+import { contentOf, hasStage, planOf, stagesOf } from "./contents";
 import {
   type DocumentArgs,
   documentFor,
@@ -112,9 +112,10 @@ export class Order {
 
   /** The last step of each service on each host. */
   ends(): PlannedStep[] {
-    return servicesIn(this.context.cloud).flatMap((entry) =>
-      this.onAll(stepName(entry, stagesOf(entry).at(-1)!)),
-    );
+    return servicesIn(this.context.cloud).flatMap((entry) => {
+      const steps = stagesOf(entry).flatMap((stage) => this.onAll(stepName(entry, stage)));
+      return [...new Map(steps.map((step) => [step.host, step])).values()];
+    });
   }
 
   private on(name: StepName): ReadonlyMap<string, PlannedStep> {
@@ -135,10 +136,19 @@ export class Order {
     if (!servicesIn(this.context.cloud).includes(entry)) return new Map();
     const plan = planOf(entry, stage);
     // An absent host counts as a member, and gets no steps.
-    const hosts = presentHosts(hostsRunning(this.context, entry));
+    const has = (host: Host, each: Stage): boolean =>
+      hasStage(this.context.cloud, entry, each, host);
+    const hosts = presentHosts(hostsRunning(this.context, entry)).filter((host) =>
+      has(host, stage),
+    );
     const stages = stagesOf(entry);
-    const before = stages.slice(0, stages.indexOf(stage)).slice(-1);
-    const here = [...before.map((each) => stepName(entry, each)), ...(plan.after ?? [])];
+    const before = (host: Host): StepName[] =>
+      stages
+        .slice(0, stages.indexOf(stage))
+        .filter((each) => has(host, each))
+        .slice(-1)
+        .map((each) => stepName(entry, each));
+    const here = [...(plan.after ?? [])];
     if (stage === "configure" && entry.upgrade) here.push(`${this.purposes.environment}.configure`);
     const steps = new Map<string, PlannedStep>();
     const add = (host: Host, others: readonly PlannedStep[]): void => {
@@ -153,7 +163,7 @@ export class Order {
         ...(read && { configuration: digest(read) }),
       };
       const after = [
-        ...here.flatMap((name) => this.here(name, host)),
+        ...[...before(host), ...here].flatMap((name) => this.here(name, host)),
         ...(plan.afterAll ?? []).flatMap((name) => this.onAll(name)),
         ...(stage === "start" ? this.needs(entry, host) : []),
         ...(plan.afterCloud ? this.started(host) : []),

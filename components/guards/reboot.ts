@@ -4,7 +4,7 @@ import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config"
 import { isOnlyController } from "../config/availability";
 import { stretched } from "../core/time";
 import { cloudHealth, type Health, healthWithin, problems } from "./health";
-import { type Login, NovaHost, type Say } from "./nova-host";
+import { emptyHost, enableHost, type Say } from "./nova-host";
 
 /** Reboot hosts one at a time, without an outage: servers move away first, and the next host waits until all is healthy. */
 
@@ -18,7 +18,6 @@ export const BOOT_SECONDS = 1200;
 export async function reboot(
   cloud: Cloud,
   hosts: readonly HostConfig[],
-  login: Login,
   say: Say,
   restart?: () => Promise<void>,
 ): Promise<void> {
@@ -37,12 +36,12 @@ export async function reboot(
     const serversStop = isCompute && hasNoSpare(cloud, host);
     if (serversStop)
       say(`${host.name}: its servers (VMs) shut down, and start again after the boot`);
-    const nova =
-      isCompute && !serversStop ? await NovaHost.find(cloud, host.name, login) : undefined;
+    const moves = isCompute && !serversStop;
     try {
-      await unlessInterrupted(rebootHost(cloud, host, nova, say, restart));
+      if (moves) await unlessInterrupted(emptyHost(cloud, host.name, say));
+      await unlessInterrupted(restart ? restart() : rebootHost(cloud, host, say));
     } finally {
-      await nova?.update({ status: "enabled" });
+      if (moves) await enableHost(cloud, host.name);
     }
     needHealth(
       cloud,
@@ -61,15 +60,7 @@ export function hasNoSpare(cloud: Cloud, host: HostConfig): boolean {
   return !cloud.highAvailability && (others.length === 0 || isOnlyController(cloud, host));
 }
 
-export async function rebootHost(
-  cloud: Cloud,
-  host: HostConfig,
-  nova: NovaHost | undefined,
-  say: Say,
-  restart?: () => Promise<void>,
-): Promise<void> {
-  await nova?.empty(say);
-  if (restart) return restart();
+export async function rebootHost(cloud: Cloud, host: HostConfig, say: Say): Promise<void> {
   const before = await bootId(cloud, host);
   say(`${host.name} reboots`);
   // The connection may end before the answer.

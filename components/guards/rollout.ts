@@ -11,7 +11,7 @@ import { updatedUnits, updateOf } from "../operations/updates/updates";
 import { type Applied, appliedSteps, dueHosts } from "./due-updates";
 import { type Health, healthWithin } from "./health";
 import { BY_MAJORITY } from "./host-life";
-import { type Login, NovaHost, type Say } from "./nova-host";
+import { emptyHost, enableHost, type Say } from "./nova-host";
 import { hasNoSpare, needHealth, needMajority, rebootHost } from "./reboot";
 import { healthySeconds } from "./skip";
 
@@ -61,7 +61,6 @@ export class Rollout {
   constructor(
     planned: Cloud,
     state: State,
-    private readonly login: Login,
     private readonly say: Say,
   ) {
     this.cloud = asDeployed(planned, state.resources);
@@ -96,7 +95,7 @@ export class Rollout {
   }
 
   private async update(host: HostConfig, resumes: boolean): Promise<void> {
-    const { cloud, login, say } = this;
+    const { cloud, say } = this;
     const { packages, reboot, restarts } = updateOf(cloud, host)!;
     const services = servicesOf(cloud, host).filter(
       ({ name }) => restarts.includes(name) && this.isDeployed({ host: host.name, service: name }),
@@ -105,13 +104,11 @@ export class Rollout {
       host.roles.includes("compute") &&
       !hasNoSpare(cloud, host) &&
       services.some(({ operations }) => operations?.update?.movesServers);
-    // A token may not last as long as a host takes.
-    const nova = (): Promise<NovaHost> => NovaHost.find(cloud, host.name, login);
 
     needMajority(cloud, host);
     await this.packages(host, "download");
     await this.packages(host, "begin");
-    if (moves) await (await nova()).empty(say);
+    if (moves) await emptyHost(cloud, host.name, say);
     else if (reboot && host.roles.includes("compute"))
       say(`${host.name}: its servers (VMs) shut down, and start again after the boot`);
     say(`${host.name}: installing ${plural(Object.keys(packages).length, "package")}`);
@@ -119,12 +116,12 @@ export class Rollout {
       await this.service(host, service, "before", resumes);
     await this.packages(host, "install");
     await this.writeFiles(host);
-    if (reboot) await rebootHost(cloud, host, undefined, say);
+    if (reboot) await rebootHost(cloud, host, say);
     else if (services.length > 0)
       say(`${host.name}: restarting ${services.map(({ name }) => name).join(", ")}`);
     for (const service of services) await this.service(host, service, "after", resumes);
     await this.needHealth(`after the update of ${host.name}`);
-    if (moves) await (await nova()).update({ status: "enabled" });
+    if (moves) await enableHost(cloud, host.name);
     await this.packages(host, "end");
     say(`${host.name} is updated, and the cloud healthy`);
   }

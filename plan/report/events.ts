@@ -271,7 +271,11 @@ const ABSENT: Effect = {
 };
 
 function isDrain({ before, after }: Change): boolean {
-  return after?.params?.state === "drained" && before?.params?.state !== "drained";
+  return (
+    after?.step.stage !== "drain" &&
+    after?.params?.state === "drained" &&
+    before?.params?.state !== "drained"
+  );
 }
 
 const DRAINED: Effect = {

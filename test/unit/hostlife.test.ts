@@ -4,7 +4,7 @@ import { hostLife, knownHosts, type KnownHost } from "../../components/guards/ho
 import type { ResourceState } from "../../plan/plan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
-import { planOf, stepsOf } from "./support/plan";
+import { inspect, planOf, stepsOf } from "./support/plan";
 
 // What a changed list of hosts means, what is refused, and what the program makes of it.
 
@@ -184,12 +184,13 @@ test.serial(
       "nova-compute",
       "watchdog",
     ]);
-    const drain = plan.named("nova-compute-start-cmp2");
-    t.true(drain.dependsOn.includes("nova-compute-start-cmp1"), "guests may go there");
-    t.regex(JSON.stringify(drain.inputs.stdin), /os-migrateLive/);
-    const member = plan.named("host-cmp2");
-    t.false(member.protect);
-    t.true(member.dependsOn.includes("nova-compute-start-cmp2"));
+    const after = (name: string, other: string): boolean =>
+      plan.named(name).dependsOn.includes(other);
+    t.true(after("nova-drain-ctl1", "nova-compute-start-cmp1"), "servers may go there");
+    t.true(after("nova-compute-drain-cmp2", "nova-drain-ctl1"));
+    t.true(after("nova-evacuate-ctl1", "nova-compute-drain-cmp2"));
+    t.true(after("host-cmp2", "nova-evacuate-ctl1"));
+    t.false(plan.named("host-cmp2").protect);
     t.true(plan.named("host-cmp1").protect);
     t.true(plan.named("host-ctl1").protect);
     // Images belong to roles, so they are not baked again.
@@ -197,6 +198,23 @@ test.serial(
     t.deepEqual(plan.named("lab-image-compute").inputs, images.named("lab-image-compute").inputs);
   },
 );
+
+test.serial("a drained host gets no administrator's password", async (t) => {
+  const options = changed((each) => {
+    set(each, "security.tls", "required");
+    set(each, "hosts[4].state", "drained");
+  });
+  const plan = await planOf(options);
+  const secrets = (host: string): string[] =>
+    Object.keys(
+      JSON.parse(
+        inspect(plan.named(`base-secrets-${host}`).inputs.stdin).value as string,
+      ) as object,
+    );
+  t.true(secrets("cmp2").includes("nova-compute"));
+  t.false(secrets("cmp2").includes("nova"));
+  t.true(secrets("ctl1").includes("nova"));
+});
 
 test.serial("reinstalling a host recreates what is on its disks, and nothing else", async (t) => {
   const options = changed((each) => {

@@ -423,14 +423,8 @@ done
 case "$method $url" in
 *auth/tokens) if rm $host/busy 2>/dev/null; then printf 502; else printf 201; fi; exit ;;
 "GET "*binary=nova-compute) cat $host/service $host/peers 2>/dev/null | jq -cs '{services: .}' ;;
-"GET "*source_compute=cmp2) cat $host/moving 2>/dev/null || echo '{"migrations": []}' ;;
-"GET "*"&uuid="*) if rm $host/guests/\${url##*=}; then echo '{"servers": [{"OS-EXT-STS:task_state": "migrating"}]}'; else echo '{"servers": []}'; fi ;;
-"GET "*servers/??) { cat $host/guests/\${url##*/} 2>/dev/null || echo '{"status": "SHUTOFF"}'; } | jq -c '{server: .}' ;;
-"GET "*type=migration*) echo '{"migrations": [{"instance_uuid": "f6"}]}' ;;
 "GET "*os-services*) jq -c '{services: [.]}' $host/service 2>/dev/null || echo '{"services": []}' ;;
 "GET "*servers/detail*) cat $host/guests/* 2>/dev/null | jq -cs '{servers: .}' ;;
-"GET "*VERIFY_RESIZE) cat $host/resized 2>/dev/null || echo '{"servers": []}' ;;
-"GET "*os-migrations*finished) echo '{"migrations": [{"instance_uuid": "d4"}, {"instance_uuid": "e5"}]}' ;;
 "GET "*os-migrations*) echo '{"migrations": [{"id": 7, "status": "'"$(cat $host/migration 2>/dev/null || echo completed)"'"}, {"id": 3, "status": "completed"}]}' ;;
 "GET "*agents*) echo '{"agents": [{"id": "g1"}, {"id": "g2"}]}' ;;
 "GET "*os-hypervisors*) echo '{"hypervisors": [{"id": "h20", "service": {"host": "cmp20"}}, {"id": "h2", "host_ip": "address-of-cmp2", "service": {"host": "cmp2"}}]}' ;;
@@ -453,60 +447,22 @@ esac
   return r;
 }
 
-async function drainStep(r: Room, params: object = {}): Promise<unknown> {
-  await r.secrets({ nova: "password-of-nova" });
+async function drainStep(r: Room): Promise<unknown> {
+  await r.secrets({ "nova-compute": "its-password" });
+  r.write("host/service", JSON.stringify({ id: "s2", host: "cmp2", status: "disabled" }));
   return step({
-    step: { service: "nova-compute", stage: "start", host: "cmp2", timeout: 240 },
+    step: { service: "nova-compute", stage: "drain", host: "cmp2", timeout: 240 },
     params: {
+      account: "nova-compute",
       compute: NOVA,
-      alike: "all",
-      disks: "rbd:vms",
-      guest_seconds: 2,
-      ...params,
       identity: "http://keystone",
-      reason: "drained by openstack-ha",
       state: "drained",
       units: ["nova-compute.service", "ovn-controller.service"],
     },
-    secrets: { nova: 1 },
+    secrets: { "nova-compute": 1 },
     script: `${r.usePrograms}${readScript("nova-compute/verify.sh")}\n${readScript("nova-compute/drain.sh")}`,
   });
 }
-
-serial(
-  "a host is drained: no new guests, those that run move, those that are off migrate cold, and those in ERROR are taken over",
-  async (t) => {
-    const r = nova(t, [
-      ["a1", "ACTIVE"],
-      ["b2", "SHUTOFF"],
-      ["c3", "ERROR"],
-    ]);
-    const document = await drainStep(r);
-    const checked = await r.check(document);
-    for (const what of [
-      "disabled in Nova",
-      "moved 1 running servers",
-      "stopped nova-compute.service",
-      "moved 1 stopped servers",
-    ])
-      t.true(checked.stdout.includes(what), what);
-    t.false(fs.existsSync(r.at("host/asked")));
-    const outcome = await r.apply(document);
-    t.regex(
-      said(outcome),
-      /^changed: disabled in Nova, moved 1 running servers, moved 1 stopped servers, stopped nova-compute.service, evacuated 1 servers, stopped ovn-controller.service/,
-    );
-    t.deepEqual(r.read("host/asked").trim().split("\n"), [
-      'PUT {"status":"disabled","disabled_reason":"drained by openstack-ha"}',
-      'POST a1/action {"os-migrateLive":{"host":null,"block_migration":"auto"}}',
-      'POST b2/action {"migrate":{}}',
-      'POST b2/action {"confirmResize":null}',
-      'PUT {"forced_down": true}',
-      'POST c3/action {"evacuate":{}}',
-    ]);
-    t.regex(said(await r.apply(document)), /^unchanged/);
-  },
-);
 
 serial("a drained host has no failed unit, also if nova-compute ends by a signal", async (t) => {
   const r = nova(t, []);
@@ -527,70 +483,12 @@ serial("a guest that somebody starts while its host is drained is not started tw
     said(await r.apply(await drainStep(r))),
     /expected no running server on cmp2, got b2\. Fix: /,
   );
-  t.notRegex(r.read("host/asked"), /evacuate/);
-});
-
-serial("a guest that cannot move is named before anything is moved", async (t) => {
-  const r = nova(t, [
-    ["a1", "ACTIVE"],
-    ["c3", "SUSPENDED"],
-  ]);
-  r.write("host/resized", JSON.stringify({ servers: [{ id: "d4" }] }));
-  t.regex(
-    said(await r.apply(await drainStep(r))),
-    /got c3 SUSPENDED none,d4 VERIFY_RESIZE none\. Fix: resume/,
-  );
-  t.false(fs.existsSync(r.at("host/asked")));
-});
-
-serial("a guest that has not moved ends the step, and nothing is stopped", async (t) => {
-  const r = nova(t, [["a1", "ACTIVE"]]);
-  r.write("host/stay", "");
-  r.write("host/migration", "error");
-  t.regex(
-    said(await r.apply(await drainStep(r))),
-    /expected server a1 on another host, got it still on cmp2/,
-  );
-  r.write("host/migration", "accepted");
-  t.regex(said(await r.apply(await drainStep(r))), /its migration is accepted/);
-  t.false(fs.existsSync(r.at("host/stopped-nova-compute.service")));
+  t.false(fs.existsSync(r.at("host/stopped-ovn-controller.service")));
 });
 
 const PEERS = ["cmp1", "cmp3"]
   .map((host) => JSON.stringify({ host, state: "up", status: "enabled" }))
   .join("\n");
-
-serial("draining never makes a new disk for a guest with a local one", async (t) => {
-  const broken = nova(t, [["c3", "ERROR"]]);
-  t.regex(
-    said(await broken.apply(await drainStep(broken, { disks: "qcow2" }))),
-    /server c3 .* its disk is on cmp2/,
-  );
-  t.false(fs.existsSync(broken.at("host/asked")));
-  const r = nova(t, [["b2", "SHUTOFF"]]);
-  r.write("host/peers", PEERS);
-  t.regex(
-    said(await r.apply(await drainStep(r, { alike: [], disks: "qcow2" }))),
-    /with disks like those of cmp2/,
-  );
-  t.false(fs.existsSync(r.at("host/asked")));
-  t.regex(said(await r.apply(await drainStep(r, { alike: ["cmp3"], disks: "qcow2" }))), /^changed/);
-  t.regex(r.read("host/asked"), /{"migrate":{"host":"cmp3"}}/);
-});
-
-serial(
-  "draining waits for the guest that an earlier run was moving, and confirms its cold migration",
-  async (t) => {
-    const r = nova(t, [["a1", "MIGRATING"]]);
-    r.write(
-      "host/moving",
-      JSON.stringify({ migrations: [{ instance_uuid: "a1", status: "running" }] }),
-    );
-    r.write("host/resized", JSON.stringify({ servers: [{ id: "f6" }] }));
-    t.regex(said(await r.apply(await drainStep(r, { guest_seconds: 50 }))), /^changed/);
-    t.deepEqual(r.read("host/asked").match(/POST.*/g), ['POST f6/action {"confirmResize":null}']);
-  },
-);
 
 async function novaStep(r: Room, computes: readonly string[]): Promise<unknown> {
   await r.secrets({ nova: "password-of-nova" });

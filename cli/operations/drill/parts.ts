@@ -5,7 +5,7 @@ import { onHost } from "../../../components/access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../../components/config";
 import { hasOneController } from "../../../components/config/availability";
 import { localUrl } from "../../../components/core/url";
-import { NovaHost, type NovaServer, type Say } from "../../../components/guards/nova-host";
+import { moveServers, type Say } from "../../../components/guards/nova-host";
 import { ALERTS_PORT } from "../../../components/operations/prometheus/operations";
 import { runJob } from "../../commands/backup";
 import { fence } from "./fence";
@@ -139,13 +139,12 @@ async function migrate({ cloud, login, say }: Drill): Promise<string> {
       eventually("the server's boot id", 120, () =>
         guests.ssh(guest.floating, "cat /proc/sys/kernel/random/boot_id"),
       );
-    const look = (): Promise<Json & NovaServer> =>
-      api.get("compute", `/servers/${guest.id}`, "server");
+    const look = (): Promise<Json> => api.get("compute", `/servers/${guest.id}`, "server");
     const [before, server] = [await bootId(), await look()];
     const from = String(server["OS-EXT-SRV-ATTR:host"]);
     say(`a server runs on ${from}`);
     const began = Date.now();
-    await (await NovaHost.find(cloud, from, login)).move(server);
+    await moveServers(cloud, { verb: "move", servers: [guest.id] });
     const seconds = Math.round((Date.now() - began) / 1000);
     if ((await bootId()) !== before)
       throw new Error(

@@ -1,10 +1,8 @@
-import { OpenStack } from "../../../components/access/openstack";
 import { onHost } from "../../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../../components/config";
 import { uuidFor } from "../../../components/util/render";
 import { grouped, plural } from "../../../components/util/text";
-import { NovaHost, type NovaServer, type Say } from "../../../components/guards/nova-host";
-import { stackOutputs } from "../../project/state";
+import { moveServers, type Say } from "../../../components/guards/nova-host";
 
 /** QEMU gets Ceph's key when it starts. With a former key, it works only until it has to connect to a monitor again. */
 
@@ -26,16 +24,14 @@ export async function staleServers(cloud: Cloud): Promise<{ host: string; id: st
 }
 
 /** Each host sends one at a time. One that can't move doesn't keep the leaked secrets valid. */
-export async function moveServers(cloud: Cloud, say: Say): Promise<void> {
+export async function moveStaleServers(cloud: Cloud, say: Say): Promise<void> {
   const stale = await staleServers(cloud);
   if (stale.length === 0) return;
-  const api = await OpenStack.admin(stackOutputs(cloud.stack));
   say(`Migrating ${plural(stale.length, "server")}, for Ceph's new key`);
   const moves = grouped(stale, ({ host }) => host).map(async (servers) => {
-    const nova = await NovaHost.find(cloud, servers[0]!.host, () => Promise.resolve(api));
     for (const { id } of servers) {
       try {
-        await nova.move(await api.get<NovaServer>("compute", `/servers/${id}`, "server"));
+        await moveServers(cloud, { verb: "move", servers: [id] });
       } catch (error) {
         say(`warning: server ${id} needs a hard reboot: ${(error as Error).message}`);
       }

@@ -47,11 +47,3 @@ export function disksOf(cloud: Cloud, host: Pick<HostConfig, "groups" | "name" |
 export const disksByHost = once((cloud: Cloud): Readonly<Record<string, string>> =>
   Object.fromEntries(hostsWith(cloud, "compute").map((host) => [host.name, disksOf(cloud, host)])),
 );
-
-/** The other hosts that keep disks like this one. Undefined if all do: Nova may then choose. */
-export function hostsAlike(cloud: Cloud, name: string): string[] | undefined {
-  const disks = disksByHost(cloud);
-  const others = Object.keys(disks).filter((each) => each !== name);
-  const alike = others.filter((each) => disks[each] === disks[name]);
-  return alike.length < others.length ? alike : undefined;
-}

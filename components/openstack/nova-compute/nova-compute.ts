@@ -1,4 +1,4 @@
-import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { type Cloud, hostsWith } from "../../config";
 import { groupsOf } from "../../config/groups";
 import { once } from "../../util/once";
 import {
@@ -19,8 +19,9 @@ import { keyringPath, startWithCeph } from "../../shared/ceph-client/ceph-client
 import { configFolder } from "../api";
 import { sharedLocks, usesMultipath } from "../cinder-backends/attaching";
 import { computeSections } from "../nova/groups";
+import { DRAINED, isDrained } from "../nova/moves";
 import { commonSections, CONSOLE_PORT, NOVA_OPTIONS, NOVA_PORT } from "../nova/nova";
-import { disksOf, hostsAlike, diskOptions, plannedDisks, disksByHost } from "./disks";
+import { disksOf, diskOptions, plannedDisks, disksByHost } from "./disks";
 import { COMPUTE_ACCOUNT, dropIn, keystoneUrl, PERSISTENT } from "../oslo";
 import { inUserspace } from "../ovn-chassis/ovn-chassis";
 import { PLACEMENT_PORT } from "../placement/placement";
@@ -47,25 +48,15 @@ const HOOK = "/etc/libvirt/hooks/qemu";
 /** ssh reads its file at each connection, and libvirt-guests when the host shuts down. */
 const WITHOUT_RESTART = [DISKS, KNOWN_HOSTS, GUESTS, dropInPath("libvirt-guests")];
 
-/** The reason that Nova shows for a drained host. Only hosts that were disabled for it are enabled again. */
-const DRAINED = "drained by openstack-ha";
-/** Longest that a host has to be empty, and one guest to move; chosen. Run again, it goes on where it was. */
-const DRAIN_SECONDS = 4 * 3600;
-export const GUEST_SECONDS = 3600;
-
-function isDrained({ state }: Pick<HostConfig, "state">): boolean {
-  return state === "drained";
-}
-
-/** For its steps. Only an administrator can move the servers of all projects. */
-function accountOf(cloud: Cloud, host: Pick<HostConfig, "state">): string {
-  return usesTls(cloud) && !isDrained(host) ? COMPUTE_ACCOUNT : "nova";
+/** For its steps. Without TLS, nova.conf has the administrator's account anyway. */
+function accountOf(cloud: Cloud): string {
+  return usesTls(cloud) ? COMPUTE_ACCOUNT : "nova";
 }
 
 /** libvirt answers, and Nova can put guests here; or, of a drained host, it has none and gets none. */
 const check: Check = (cloud, host) => ({
   params: {
-    account: accountOf(cloud, host),
+    account: accountOf(cloud),
     compute: vipUrl(cloud, "internal", NOVA_PORT, "/v2.1"),
     identity: keystoneUrl(cloud, "internal"),
     placement: vipUrl(cloud, "internal", PLACEMENT_PORT),
@@ -76,7 +67,7 @@ const check: Check = (cloud, host) => ({
         ? ["nova-compute.service"]
         : COMPUTE_UNITS,
   },
-  secrets: [accountOf(cloud, host)],
+  secrets: [accountOf(cloud)],
   verify: "nova-compute/verify.sh",
 });
 
@@ -213,10 +204,15 @@ export const novaCompute: Service = {
       }),
     },
     start: {
-      // The servers of a drained host may go to one that is new.
-      last: isDrained,
       after: ["instance-ha.configure", "cinder-backends.configure"],
-      content: (target) => (isDrained(target.host) ? drain(target) : start(target)),
+      // A drained host still needs nova-compute as it is, until its servers have left.
+      content: (target) =>
+        isDrained(target.host) ? { params: { state: "drained" } } : start(target),
+    },
+    drain: {
+      on: (_, host) => isDrained(host),
+      afterAll: ["nova-compute.start", "nova.drain"],
+      content: ({ cloud, host }) => ({ ...check(cloud, host), script: "nova-compute/drain.sh" }),
     },
   },
 };
@@ -235,21 +231,8 @@ function start(target: Target): StepContent {
       reason: DRAINED,
       keys: keys.map((name) => `${name} ${uuidFor(cloud, name)}`),
     }),
-    secrets: [...keys, accountOf(cloud, host)],
+    secrets: [...keys, accountOf(cloud)],
     script: ["nova-compute/start.sh", ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : [])],
-  };
-}
-
-function drain({ cloud, host }: Target): StepContent {
-  return {
-    ...withParams(check(cloud, host), {
-      alike: hostsAlike(cloud, host.name) ?? "all",
-      disks: disksOf(cloud, host),
-      guest_seconds: GUEST_SECONDS,
-      reason: DRAINED,
-    }),
-    script: "nova-compute/drain.sh",
-    timeout: DRAIN_SECONDS,
   };
 }
 

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # nova-compute, verify: its units run, Nova reports the service as up, and Placement knows the host. On a drained host: nothing runs,
-# no server is left, and Nova schedules none.
+# and Nova schedules no server there.
 
 compute=$(param compute)
 
-# nova_api: a token for the functions below. They read answers as of Nova 2.95, where evacuated servers arrive stopped.
+# nova_api: a token for the functions below.
 nova_api() {
   keystone_token "$(param identity)" "$(param account)" "$(param account)" service || return 1
   printf 'header = "X-OpenStack-Nova-API-Version: 2.95"\n' >>"$STEP_DIR/token"
@@ -19,11 +19,7 @@ hypervisor() {
     jq -r --arg host "$STEP_HOST" '.hypervisors[] | select(.service.host == $host) | "\(.state) \(.id)"' | head -n 1
 }
 
-# servers: id, status and task of each server on this host.
-servers() {
-  api "$compute/servers/detail?all_tenants=1&host=$STEP_HOST" |
-    jq -r '.servers[] | [.id, .status, ."OS-EXT-STS:task_state" // "none"] | @tsv'
-}
+running_servers() { virsh --quiet list --uuid; }
 
 in_service() {
   local units state provider
@@ -55,8 +51,8 @@ drained() {
       return 1
     }
   done
-  { state=$(record) && left=$(servers); } || {
-    echo "Nova's API does not answer"
+  { state=$(record) && left=$(running_servers); } || {
+    echo "Nova's API or libvirt does not answer"
     return 1
   }
   # It may never have been known to Nova.
@@ -65,7 +61,7 @@ drained() {
     return 1
   }
   [[ -z $left ]] || {
-    echo "$(wc -l <<<"$left") servers are left on $STEP_HOST, which is drained"
+    echo "$(wc -l <<<"$left") servers run on $STEP_HOST, which is drained"
     return 1
   }
   echo drained

@@ -38,7 +38,7 @@ function aggregates(cloud: Cloud): Aggregate[] {
 export function aggregatesStage(port: number): StagePlan {
   return {
     // Nova has to know a new host, and a drained one has to be empty.
-    afterAll: ["nova-compute.start"],
+    afterAll: ["nova-compute.start", "nova.evacuate"],
     content: ({ cloud }) => {
       const all = aggregates(cloud);
       return {

@@ -24,6 +24,7 @@ import { localUrl, vipUrl } from "../../core/url";
 import { accessFiles, consoleTls } from "./access";
 import { aggregatesStage } from "./aggregates";
 import { controllerSections } from "./groups";
+import { moveStage } from "./moves";
 import { operations } from "./operations";
 import { tempest } from "./tempest";
 import { clusterOf, rbdOptions } from "../../shared/ceph-client/cluster";
@@ -179,7 +180,13 @@ export const nova: Service = {
   ...service,
   unfinished,
   departure: { forget: "nova/forget.sh" },
-  stages: { ...service.stages, verify: aggregatesStage(NOVA_PORT) },
+  stages: {
+    ...service.stages,
+    // The servers of a drained host may go to one that is new.
+    drain: moveStage("drain", "nova-compute.start"),
+    evacuate: moveStage("evacuate", "nova-compute.drain"),
+    verify: aggregatesStage(NOVA_PORT),
+  },
 };
 
 /** The sections that controllers and compute hosts share. @param account For all requests, instead of that of each service. */

@@ -1,6 +1,6 @@
 import { servicesOf } from "../../../components/core/catalogue";
 import type { Context } from "../../../components/core/context";
-import { contentOf, stagesOf } from "../../../components/engine/contents";
+import { contentOf, hasStage, stagesOf } from "../../../components/engine/contents";
 import { RUNNER } from "../../../components/core/document";
 import { bmcFencing } from "../../../components/hosts/fencing";
 import type { Host } from "../../../components/core/host";
@@ -55,13 +55,15 @@ function states(cloud: Cloud): Map<string, ResourceState> {
   const context = { cloud, hosts } as unknown as Context;
   const steps = hosts.flatMap((host) =>
     servicesOf(cloud, host).flatMap((entry) =>
-      stagesOf(entry).map((stage): [string, ResourceState] => {
-        const step = { host: host.name, service: entry.name, stage };
-        const content = contentOf(context, entry, stage, host);
-        const stdin = JSON.stringify({ step, ...content, script: content.script?.toString() });
-        const urn = `urn::${entry.name}-${stage}-${host.name}`;
-        return [urn, { urn, type: "command:remote:Command", inputs: { create: RUNNER, stdin } }];
-      }),
+      stagesOf(entry)
+        .filter((stage) => hasStage(cloud, entry, stage, host))
+        .map((stage): [string, ResourceState] => {
+          const step = { host: host.name, service: entry.name, stage };
+          const content = contentOf(context, entry, stage, host);
+          const stdin = JSON.stringify({ step, ...content, script: content.script?.toString() });
+          const urn = `urn::${entry.name}-${stage}-${host.name}`;
+          return [urn, { urn, type: "command:remote:Command", inputs: { create: RUNNER, stdin } }];
+        }),
     ),
   );
   return new Map(steps);

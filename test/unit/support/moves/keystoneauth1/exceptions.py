@@ -1,0 +1,2 @@
+class ClientException(Exception):
+    """The base of keystoneauth's errors."""
