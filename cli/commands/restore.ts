@@ -1,13 +1,13 @@
 import * as fs from "node:fs";
 import { writeCredentials } from "../../components/access/credentials";
-import { tagOf } from "../../components/config/restore";
+import { restoreOf, tagOf } from "../../components/config/restore";
 import { hasCompute } from "../../components/core/catalogue";
 import { Repository } from "../../components/operations/backup/client";
 import { needHostFiles, sshConfig } from "../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../components/config";
 import { pulumi } from "../../components/core/pulumi";
 import { knownHosts } from "../../components/guards/host-life";
-import { checkBackup, restoreObjections } from "../../components/guards/restore";
+import { checkBackup, isClosed, restoreObjections } from "../../components/guards/restore";
 import { skipping } from "../../components/guards/skip";
 import type { SavedState } from "../../components/guards/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
@@ -16,8 +16,9 @@ import { plural } from "../../components/util/text";
 import { offerMaps } from "../operations/ceph-maps";
 import { compare as compareRecords, type Differences } from "../operations/records/compare";
 import { look } from "../operations/records/look";
+import { obstacles, openCloud } from "../operations/records/open";
 import { applyRepairs, differenceLines } from "../operations/records/repair";
-import { COULD_NOT_RUN } from "../program";
+import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
 import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
 import { applyEdit, planEdit, planHostEdit } from "../project/stack-edit";
@@ -32,6 +33,7 @@ import { withFileLock } from "../project/file-lock";
 interface Options {
   readonly compare?: boolean;
   readonly from?: string;
+  readonly open?: boolean;
   readonly repair?: boolean;
   readonly state?: boolean;
   readonly yes?: boolean;
@@ -39,12 +41,13 @@ interface Options {
 
 export async function run(
   stack: string,
-  { compare, from, repair, state, yes }: Options,
+  { compare, from, open, repair, state, yes }: Options,
   name?: string,
 ): Promise<number> {
   const cloud = stackCloud(stack);
   announce(cloud);
-  if (compare) return printDifferences(cloud);
+  if (compare) return printDifferences(cloud).then(() => 0);
+  if (open) return openAnyway(cloud, yes);
   if (repair) return repairRecords(cloud, yes);
   needBackups(cloud);
   const resources = findState(stack)?.resources ?? [];
@@ -57,11 +60,17 @@ export async function run(
   if (knownHosts(resources).length === 0)
     throw new Error("the stack's state has no cloud. Fix: ./cloud restore --state");
 
+  if (!fs.existsSync(sshConfig(stack))) writeCredentials(cloud, stackOutputs(stack));
+  const begun = restoreOf(cloud);
+  if (begun?.id.startsWith(name ?? "") && (await isClosed(cloud))) {
+    console.log(`The restore of the backup ${begun.id.slice(0, 8)} goes on.`);
+    return finish(cloud);
+  }
+
   const snapshot = await repository.find(CONTROL_PLANE, name);
   const { id, time } = snapshot;
   console.log(`Reading the backup ${id.slice(0, 8)} of ${time}`);
   await checkBackup(cloud, repository, snapshot);
-  if (!fs.existsSync(sshConfig(stack))) writeCredentials(cloud, stackOutputs(stack));
   const controllers = hostsWith(cloud, "controller");
   const objections = await restoreObjections(cloud, controllers);
   if (objections.length > 0)
@@ -82,17 +91,21 @@ export async function run(
     for (const { name: host, restores = 0 } of controllers.length === 1 ? controllers : [])
       applyEdit(() => planHostEdit(stack, host, "restores", restores + 1));
     applyEdit(() => planEdit(stack, ["backup", "restore"], { id, rebuild }));
-    for (const host of controllers)
-      applyEdit(() => planHostEdit(stack, host.name, "rebuild", rebuild));
+    for (const { keys = 1, name: host } of controllers) {
+      applyEdit(() => planHostEdit(stack, host, "rebuild", rebuild));
+      applyEdit(() => planHostEdit(stack, host, "keys", Math.max(rebuild, keys + 1)));
+    }
   });
-  console.log(
-    'The stack has the restore now. If it fails, see "If a restore stops" in docs/backup.md.',
-  );
+  console.log("The stack has the restore now. If it stops, run this command again.");
   const installed = controllers.filter((host) => host.install).map((host) => host.name);
   if (installed.length > 0) await install(stack, installed, { yes: true });
+  return finish(stackCloud(stack));
+}
+
+async function finish(cloud: Cloud): Promise<number> {
   Object.assign(process.env, skipping("backup"));
-  await up(stack, { yes: true, skipFirstServer: true });
-  await printDifferences(cloud);
+  await up(cloud.stack, { yes: true, skipFirstServer: true });
+  await openIfRepaired(cloud, await printDifferences(cloud));
   // With its old record, a server that has moved would boot a second time.
   if (losesAllMonitors(cloud))
     console.log(
@@ -114,12 +127,31 @@ async function restoreState(stack: string, repository: Repository, name?: string
 
 async function differences(cloud: Cloud): Promise<Differences> {
   needHostFiles(cloud.stack);
-  if (!hasCompute(cloud)) return { gone: [], repairs: [], skipped: [], twice: [], younger: [] };
+  if (!hasCompute(cloud))
+    return { gone: [], repairs: [], silent: [], skipped: [], twice: [], younger: [] };
   return compareRecords(cloud, await look(cloud));
 }
 
-async function printDifferences(cloud: Cloud): Promise<number> {
-  console.log(["", ...differenceLines(await differences(cloud))].join("\n"));
+async function printDifferences(cloud: Cloud): Promise<Differences> {
+  const found = await differences(cloud);
+  console.log(["", ...differenceLines(found)].join("\n"));
+  return found;
+}
+
+/** @returns Whether the cloud is open now. */
+async function openIfRepaired(cloud: Cloud, found: Differences): Promise<boolean> {
+  if (!(await isClosed(cloud))) return true;
+  const reasons = obstacles(found);
+  if (reasons.length === 0) await openCloud(cloud);
+  else console.log(["\nThe cloud stays closed to users:", ...reasons].join("\n  "));
+  return reasons.length === 0;
+}
+
+async function openAnyway(cloud: Cloud, yes = false): Promise<number> {
+  const risks = obstacles(await printDifferences(cloud));
+  const question = "Open the cloud anyway? With wrong records, two servers can write to one disk.";
+  if (risks.length > 0 && !yes && !(await confirm(question))) return COULD_NOT_RUN;
+  await openCloud(cloud);
   return 0;
 }
 
@@ -128,7 +160,7 @@ async function repairRecords(cloud: Cloud, yes = false): Promise<number> {
   const shown = first.repairs.map(({ text }) => text);
   if (shown.length === 0) {
     console.log(differenceLines(first).join("\n"));
-    return 0;
+    return (await openIfRepaired(cloud, first)) ? 0 : FOUND_PROBLEM;
   }
   console.log(shown.join("\n"));
   const question = `Make these ${plural(shown.length, "correction")}? No data is deleted.`;
@@ -137,5 +169,5 @@ async function repairRecords(cloud: Cloud, yes = false): Promise<number> {
   const lasting = (await differences(cloud)).repairs.filter(({ text }) => shown.includes(text));
   await applyRepairs(cloud, lasting);
   console.log(`Made ${plural(lasting.length, "correction")}.`);
-  return printDifferences(cloud);
+  return (await openIfRepaired(cloud, await printDifferences(cloud))) ? 0 : FOUND_PROBLEM;
 }

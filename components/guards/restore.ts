@@ -1,6 +1,8 @@
 import type { Repository, Snapshot } from "../operations/backup/client";
 import { isLost, isUnreached, onHost } from "../access/ssh";
-import { type Cloud, type HostConfig, hostsWith } from "../config";
+import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
+import { CLOSED, restoreOf } from "../config/restore";
+import { deployedCloud, type State } from "../core/state";
 import { CONTROL_PLANE } from "../operations/backup/repository";
 import { OFFERED } from "../operations/restore/restore";
 import { otherStorageHosts } from "../shared/ceph/restored";
@@ -46,6 +48,28 @@ export async function restoreObjections(
           `${name} still has the cloud's databases, which are newer than any backup. A restore erases its whole system disk. Fix: copy what is only there (docs/backup.md). If the rest may be lost, ${cloud.backend === "inventory" ? "reinstall the host" : "switch all controllers off"} first`,
       ),
   ];
+}
+
+export const STAYS_CLOSED =
+  "the cloud is closed to users, because its records are those of the backup. Fix: ./cloud restore --repair";
+
+/** Whether a controller that answers waits for the repair of a restore. */
+export async function isClosed(cloud: Cloud): Promise<boolean> {
+  const answers = presentHosts(hostsWith(cloud, "controller")).map((host) =>
+    onHost(cloud.stack, host, `ls ${CLOSED}`, { good: [0, 2], limitSeconds: 40 }).catch(
+      (error: unknown) => {
+        if (isUnreached(error)) return "";
+        throw error;
+      },
+    ),
+  );
+  return (await Promise.all(answers)).some(Boolean);
+}
+
+/** Without `backup.restore`, or with another controller, nothing would keep users from the old records. */
+export function endsRestore(cloud: Cloud, { resources }: State): boolean {
+  const { backup, hosts = [] } = deployedCloud(resources) ?? {};
+  return !!backup && restoreOf({ backup, hosts }) !== undefined && !restoreOf(cloud);
 }
 
 /** Its OSDs may have newer maps than those of the controllers, and the only copies of some data. */

@@ -9,7 +9,7 @@ import { hostOf, readNote } from "../sites/support/site";
 import { keptServer, tenant } from "../support/kept";
 import { power, printed } from "../support/lab";
 import { temporaryFolder } from "../unit/support/runner";
-import { CONTROLLERS, site } from "./support/lab";
+import { CONTROLLERS, site, until } from "./support/lab";
 import { needProduction, OUTSIDE } from "./support/production";
 import {
   act,
@@ -132,15 +132,39 @@ test.serial("all controllers lose their system disks, and no older row", async (
   );
 });
 
-test.serial(
-  "before any repair, Cinder refuses a size that would cut the grown volume",
-  async (t) => {
-    await t.throwsAsync(extend(before().history.volumes.grown, 2), { message: /HTTP 400/ });
-  },
-);
+const publicStatus = async (): Promise<number> => (await fetch(site.lab.outputs.authUrl)).status;
+const computeState = (): Promise<string> =>
+  site.on("cmp1", "systemctl show --property SubState --value nova-compute");
+
+test.serial("before any repair, users and nova-compute wait, and status says why", async (t) => {
+  t.is(await publicStatus(), 503);
+  const { status, stdout } = await collect("./cloud", ["status"]);
+  t.is(status, 1);
+  t.regex(stdout, /closed to users.* Fix: \.\/cloud restore --repair/);
+  t.is(await site.cloud("restore", "--yes"), 0);
+  t.regex(site.console, /The restore of the backup \w+ goes on.*stays closed/s);
+  await site.on("cmp1", "systemctl restart --no-block nova-compute");
+  await until("a waiting nova-compute", async () =>
+    (await site.on("cmp1", "journalctl --unit nova-compute --output cat")).includes(
+      "restore --repair",
+    ),
+  );
+  t.is(await computeState(), "start-pre");
+  const { grown } = before().history.volumes;
+  t.is(
+    await site.on(
+      "ctl1",
+      `mariadb -Ne "SELECT size > 1 FROM cinder.volumes WHERE id = '${grown}'"`,
+    ),
+    "1",
+  );
+});
 
 test.serial("the repair gives each volume its status, and younger things a record", async (t) => {
   t.log(await repair());
+  t.is(await publicStatus(), 200);
+  await until("a running nova-compute", async () => (await computeState()) === "running");
+  await t.throwsAsync(extend(before().history.volumes.grown, 2), { message: /HTTP 400/ });
   const [api, { image, snapshot, volumes }] = [await site.admin(), before().history];
   const status = async (kind: string, id: string): Promise<unknown> =>
     (await api.get<Json>("volumev3", `/${kind}s/${id}`, kind)).status;

@@ -1,4 +1,4 @@
-import type { Cloud } from "../../../components/config";
+import { type Cloud, presentHosts } from "../../../components/config";
 import { BACKEND } from "../../../components/config/backends";
 import { url } from "../../../components/core/url";
 import { disksByHost } from "../../../components/openstack/nova-compute/disks";
@@ -41,6 +41,8 @@ export interface Differences {
   /** Records without data. */
   readonly gone: readonly string[];
   readonly skipped: readonly string[];
+  /** Compute hosts that didn't answer, and aren't absent. */
+  readonly silent: readonly string[];
 }
 
 const GIB = 2 ** 30;
@@ -58,10 +60,13 @@ export function compare(cloud: Cloud, findings: Findings): Differences {
   const { gone, repairs, skipped, twice, younger } = comparison;
   const rank = ({ kind }: Repair): number => KINDS.indexOf(kind);
   repairs.sort((a, b) => rank(a) - rank(b) || a.text.localeCompare(b.text));
-  return { gone, repairs, skipped, twice, younger };
+  const silent = presentHosts(cloud.hosts).flatMap(({ name }) =>
+    findings.silent.has(name) ? name : [],
+  );
+  return { gone, repairs, silent, skipped, twice, younger };
 }
 
-class Comparison implements Differences {
+class Comparison implements Omit<Differences, "silent"> {
   readonly repairs: Repair[] = [];
   readonly younger: string[] = [];
   readonly twice: string[] = [];

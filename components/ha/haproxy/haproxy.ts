@@ -7,6 +7,7 @@ import type { Frontend, Service, ServiceFiles, Target } from "../../core/service
 import { hostUrl } from "../../core/url";
 import { tlsSecrets, TRUST_CONTROLLERS } from "../../security/identities";
 import { offersTls } from "../../core/tls-stages";
+import { closedToUsers } from "./closed";
 import { metricsFrontend, operations } from "./operations";
 import { queueLimits, REFUSAL } from "./overload";
 import { section } from "./section";
@@ -229,6 +230,7 @@ function listen(
     `mode ${frontend.mode}`,
     ...frontend.vips.flatMap((vip) => binds(cloud, frontend, vip)),
     ...tellOfTls(cloud, frontend),
+    ...closedToUsers(cloud, frontend),
     ...loginLimit(cloud, frontend),
     // A pool's connections idle until they are needed; images and consoles take their time.
     ...(frontend.singleWriter || frontend.patient

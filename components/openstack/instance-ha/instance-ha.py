@@ -44,6 +44,7 @@ NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
 # Nova's power state of a server that is off. It outlasts an evacuation that found no room.
 SHUTDOWN = 4
 NO_FENCING = "/run/openstack-ha/no-fencing"
+CLOSED = "/var/lib/openstack-ha/closed"
 
 
 def log(text):
@@ -391,7 +392,8 @@ def main():
         # A new host needs no restart.
         with open(sys.argv[1], encoding="utf-8") as file:
             config = json.load(file)
-        if not has_address(config["vip"]):
+        # After a restore, Nova's records may name servers that run elsewhere.
+        if not has_address(config["vip"]) or os.path.exists(CLOSED):
             watch = None
             continue
         try:

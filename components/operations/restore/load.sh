@@ -8,6 +8,8 @@ parts=$STEP_STATE/restore
 load() {
   [[ ! -e $data/grastate.dat ]] ||
     fail "expected $STEP_HOST to be reinstalled, got a member of Galera in $data. Its data is untouched. Fix: reinstall the host, or remove backup.restore"
+  # Before the first record arrives. HAProxy reads the word, and starts later.
+  [[ $(param has_servers) == false ]] || echo closed >"$(param closed)"
   # What the package has created, or an interrupted run.
   find "$data/" -mindepth 1 -maxdepth 1 ! -name 'debian-*.flag' ! -name lost+found -exec rm -r {} +
   rm -rf "$parts"
@@ -23,4 +25,6 @@ load() {
   param tag | write_state started/restore
 }
 
+# For the drop-in that makes nova-compute wait for the repair.
+[[ $(param controller) == true ]] || checking || systemctl daemon-reload
 [[ $(param controller) == false ]] || is_noted restore "$(param tag)" || change "databases from the backup" load

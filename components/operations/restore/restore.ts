@@ -1,7 +1,10 @@
 import { type Cloud, hostsWith } from "../../config";
-import { restoreOf, tagOf } from "../../config/restore";
-import type { StepContent } from "../../core/document";
-import type { Service, StagePlan } from "../../core/service";
+import { CLOSED, CLOSED_PATH, restoreOf, tagOf } from "../../config/restore";
+import { scriptFile, type StepContent } from "../../core/document";
+import { noticed } from "../../core/operations";
+import type { Service, ServiceFiles, StagePlan, Target } from "../../core/service";
+import { keystoneUrl } from "../../openstack/oslo";
+import { lines } from "../../util/render";
 import { clusterOf, rbdOptions } from "../../shared/ceph-client/cluster";
 import { BACKUP_SECONDS } from "../backup/backup";
 import { CONTROL_PLANE } from "../backup/repository";
@@ -33,6 +36,7 @@ const stage =
       params: {
         ...protectParams(cloud),
         all_monitors: losesAllMonitors(cloud),
+        closed: CLOSED,
         controller: host.roles.includes("controller"),
         file: CONTROL_PLANE,
         id: restored.id,
@@ -43,6 +47,20 @@ const stage =
       timeout: BACKUP_SECONDS,
     };
   };
+
+const AWAIT_REPAIR = "/usr/local/lib/openstack-ha/await-repair.sh";
+
+/** At its start, nova-compute boots the servers that its host's records name. protect.sh deals with those of a controller. */
+function awaitRepair({ cloud, host: { roles } }: Target): ServiceFiles {
+  if (!roles.includes("compute") || roles.includes("controller")) return {};
+  const url = new URL(CLOSED_PATH, keystoneUrl(cloud, "internal")).href;
+  return {
+    [AWAIT_REPAIR]: { content: scriptFile("restore/await-repair.sh"), mode: "0755" },
+    "/etc/systemd/system/nova-compute.service.d/restore.conf": {
+      content: lines("[Service]", `ExecStartPre=+${AWAIT_REPAIR} ${url}`),
+    },
+  };
+}
 
 /** Reinstalled controllers begin with a backup. All other steps are those of any `up` (docs/decisions/0052). */
 export const restore: Service = {
@@ -57,6 +75,20 @@ export const restore: Service = {
   whenItDies: "nothing runs that could die",
   health: "the restore has ended",
   memoryMiB: 0,
+  operations: {
+    notices: { script: "restore/notices.sh", params: () => ({ closed: CLOSED }) },
+    alerts: [
+      {
+        name: "CloudClosed",
+        ...noticed("closed"),
+        minutes: 5,
+        severity: "critical",
+        cause:
+          "The databases are those of a backup. Users get HTTP 503 until they agree with the hosts and with Ceph.",
+        remedy: "Run `./cloud restore --repair`.",
+      },
+    ],
+  },
   packages: [],
   ports: [],
   impacts: [],
@@ -64,11 +96,11 @@ export const restore: Service = {
   stages: {
     bootstrap: {
       after: ["backup.configure", "mariadb.configure"],
-      content: stage("restore/load.sh"),
+      content: (target) => ({ ...stage("restore/load.sh")(target), files: awaitRepair(target) }),
     },
     start: {
       after: ["cinder.configure"],
-      afterAll: ["ceph.start", "mariadb.start", "ovn.start"],
+      afterAll: ["ceph.start", "mariadb.start", "ovn.start", "restore.bootstrap"],
       content: stage("restore/protect.sh", "restore/reconnect.sh"),
     },
     verify: {
