@@ -316,8 +316,14 @@ command("restore [backup]", "reinstall all controllers from a backup, by default
   .addOption(
     new Option(
       "--repair",
-      "only correct the records that --compare finds, after a question",
+      "only correct the records that --compare finds, after a question, and open the cloud",
     ).conflicts(["compare", "state"]),
+  )
+  .addOption(
+    new Option(
+      "--open",
+      "only open the cloud to users, although records are not repaired",
+    ).conflicts(["compare", "repair", "state"]),
   )
   .option(...FROM)
   .option(...YES);
@@ -345,6 +351,11 @@ command("inspect [name...]", "boot the installer, and add the ports and disks th
   .option("--all", "every host whose ports or disks the stack file lacks")
   .option(...SERVE)
   .option(...YES);
+command(
+  "trust [name...]",
+  "pin the certificates of Redfish BMCs: those that have none, or the renewed ones of these hosts",
+  host,
+).option(...YES);
 command("network <name>", "show the host's network files, as they follow from the stack file", host)
   .option("--apply", "reboot the host with them. It goes back if SSH doesn't return")
   .option("--from <address>", "the address that the host has now, if it is another")
@@ -371,6 +382,10 @@ command(
 );
 command("retire <name> [role...]", "take these roles from it at the next up, by default all", host);
 command("wipe <name>", "erase the disks of a retired host, and switch it off", host)
+  .option(
+    "--done",
+    "only note that its former disks are erased or destroyed, also after it has left",
+  )
   .option(...SERVE)
   .option(...YES);
 const lab = group("lab", "the hosts of a lab");

@@ -1,30 +1,29 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
-import { OpenStack } from "../../components/access/openstack";
 import type { HostConfig } from "../../components/config";
 import { builtRoles } from "../../components/config/retired";
 import { reboot } from "../../components/guards/reboot";
 import { hostNetwork, type NetworkOptions } from "../operations/host-network";
 import { inspect } from "../operations/install/inspect";
 import { install, type InstallOptions } from "../operations/install/install";
-import { wipe } from "../operations/install/wipe";
+import { noteErased, wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
+import { trust } from "../operations/trust";
 import { FOUND_PROBLEM, forThisStack } from "../program";
 import { openStack, untieContent } from "../project/engine";
 import { stackCloud } from "../project/stack";
 import { applyEdit, planHostEdit } from "../project/stack-edit";
 import { projectText } from "../project/stack-file";
 import { writeProjectFile } from "../project/stack-write";
-import { stackOutputs } from "../project/state";
 import { announce, knownHost } from "../terminal";
 import { run as preview } from "./preview";
 import { withFileLock } from "../project/file-lock";
 
-type Options = InstallOptions & NetworkOptions;
+type Options = InstallOptions & NetworkOptions & { readonly done?: boolean };
 type Change = readonly [option: string, value: unknown];
 
 type Arguments =
   | readonly ["activate" | "drain" | "network" | "replace" | "wipe", string]
-  | readonly ["inspect" | "install" | "reboot", readonly string[]]
+  | readonly ["inspect" | "install" | "reboot" | "trust", readonly string[]]
   | readonly ["replace-disk", string, (string | undefined)?, (string | undefined)?]
   | readonly ["retire", string, readonly string[]];
 
@@ -37,7 +36,10 @@ export async function run(stack: string, options: Options, ...args: Arguments): 
       return status(await install(stack, args[1], options));
     case "network":
       return hostNetwork(stack, args[1], options);
+    case "trust":
+      return trust(stack, args[1], options.yes);
     case "wipe":
+      if (options.done) return noteErased(stack, args[1]);
       return status(await wipe(stack, args[1], options));
     case "reboot":
       return rebootHosts(stack, args[1]);
@@ -64,7 +66,7 @@ async function rebootHosts(stack: string, names: readonly string[]): Promise<num
   const cloud = stackCloud(stack);
   announce(cloud);
   const hosts = names.map((name) => knownHost(cloud, name));
-  await reboot(cloud, hosts, () => OpenStack.admin(stackOutputs(stack)), console.log);
+  await reboot(cloud, hosts, console.log);
   return 0;
 }
 
@@ -78,11 +80,18 @@ function retiredRoles(host: HostConfig, words: readonly string[]): string[] {
   return all.filter((role) => named.length === 0 || retired.includes(role));
 }
 
+function reinstalled({ keys = 1, rebuild: former }: HostConfig, rebuild: number): Change[] {
+  return [
+    ["rebuild", rebuild],
+    ["keys", Math.max(rebuild, keys + Number(rebuild > former))],
+  ];
+}
+
 /** A host that `host install` can install gets its new system at once. */
 async function replace(stack: string, host: HostConfig, options: Options): Promise<number> {
   const state = await openStack(stack);
   untieContent(stack, state, [host]);
-  if (!host.install) return edit(stack, host, [["rebuild", host.rebuild + 1]]);
+  if (!host.install) return edit(stack, host, reinstalled(host, host.rebuild + 1));
   const known = state.known.find(({ name }) => name === host.name);
   if (!known)
     throw new Error(
@@ -92,7 +101,7 @@ async function replace(stack: string, host: HostConfig, options: Options): Promi
   const status = await edit(
     stack,
     host,
-    [["rebuild", Math.max(host.rebuild, known.rebuild + 1)]],
+    reinstalled(host, Math.max(host.rebuild, known.rebuild + 1)),
     false,
   );
   if (status !== 0) return status;
@@ -101,7 +110,7 @@ async function replace(stack: string, host: HostConfig, options: Options): Promi
     forThisStack(
       isDone
         ? `To let it join: ./cloud up -s ${stack}`
-        : `To go on: ./cloud host replace ${host.name}. To keep the host as it is, set rebuild to ${known.rebuild}`,
+        : `To go on: ./cloud host replace ${host.name}. To keep the host as it is, set rebuild to ${known.rebuild}, and take back the change of keys`,
     ),
   );
   return isDone ? 0 : FOUND_PROBLEM;

@@ -4,6 +4,7 @@ import { servicesIn } from "../../components/core/catalogue";
 import { CHECK_SECONDS, noticeTasks } from "../../components/core/checks";
 import { taskDocument } from "../../components/core/jobs";
 import { grouped, some } from "../../components/util/text";
+import { unverifiedLine } from "../../components/guards/bmc-trust";
 import type { Health } from "../../components/guards/health";
 import { shortened } from "../../components/guards/health-table";
 
@@ -20,7 +21,7 @@ export interface Notice {
 
 /** Whether `status` fails for it. */
 export const isUrgent = ({ topic }: Pick<Notice, "topic">): boolean =>
-  topic === "backup" || topic === "expiry";
+  ["backup", "bmc-unverified", "closed", "expiry", "exposed"].includes(topic);
 
 /** Lines of one topic, so that none hides another. */
 const MOST_LINES = 8;
@@ -76,7 +77,9 @@ function stackNotices({ backend, backup, hosts, monitoring }: Cloud): Notice[] {
       monitoring.receivers.length === 0 &&
       "no person gets alerts. Fix: set monitoring.receivers (docs/monitoring.md)",
   ];
+  const unverified = unverifiedLine(hosts);
   return [
+    ...(unverified ? [attention("bmc-unverified", unverified)] : []),
     ...hosts
       .filter(({ retired, state }) => state === "absent" || (state === "drained" && !retired))
       .map(({ name, state }) =>

@@ -37,6 +37,8 @@ export interface Bmc {
   readonly ownPassword: boolean;
   /** Certificates in PEM that Redfish is verified with. */
   readonly authority?: string;
+  /** Or else the SHA-256 of its certificate, as `AB:CD:…`. */
+  readonly fingerprint?: string;
 }
 
 /** How a host's SSH server is reached. */
@@ -84,6 +86,8 @@ export interface HostConfig {
   readonly rebuild: number;
   /** How many of those began with a backup. */
   readonly restores?: number;
+  /** The number of its SSH host key and certificates. Default 1. */
+  readonly keys?: number;
   readonly replacedDisks: number;
   /** By purpose. */
   readonly addresses: Readonly<Record<NetworkName, string>>;

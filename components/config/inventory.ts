@@ -34,6 +34,12 @@ export function checkInventory(candidate: Candidate, report: Report, warn: Repor
   const needsBmc = !hasOneController(candidate) && settings.fencing?.method === "power";
   for (const host of hosts) {
     checkReach(host, needsBmc, report);
+    if (host.bmc?.fingerprint && (host.bmc.protocol ?? settings.inventory?.bmc.protocol) === "ipmi")
+      report(
+        `hosts[${host.index}].bmc.fingerprint`,
+        "IPMI has no certificate",
+        "remove it, or set bmc.protocol to redfish",
+      );
     checkPorts(host, candidate, told, report);
     checkDisks(host, report);
   }

@@ -341,6 +341,7 @@ function hostConfig(
     state: host.state,
     rebuild: host.rebuild,
     ...(host.restores && { restores: host.restores }),
+    ...(host.keys && { keys: host.keys }),
     replacedDisks: host.replacedDisks,
     addresses,
     ssh: {
@@ -385,8 +386,10 @@ function bmcOf(
     user: bmc.user ?? inventory.bmc.user,
     cipher: bmc.cipher ?? inventory.bmc.cipher,
     ownPassword: bmc.ownPassword,
-    ...(protocol === "redfish" &&
-      inventory.bmc.authority && { authority: inventory.bmc.authority }),
+    ...(bmc.fingerprint
+      ? { fingerprint: bmc.fingerprint }
+      : protocol === "redfish" &&
+        inventory.bmc.authority && { authority: inventory.bmc.authority }),
   };
 }
 

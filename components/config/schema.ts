@@ -215,6 +215,11 @@ const host = z.strictObject({
   rebuild: integer(1, 1000, 1).describe(
     "`./cloud host replace` raises it, to reinstall a lost host. Default 1.",
   ),
+  keys: integer(1, 1000)
+    .describe(
+      "The number of its SSH host key and certificates. `./cloud host replace` raises it, so that the former disk can't pose as the host. Default 1.",
+    )
+    .optional(),
   restores: integer(1, 1000)
     .describe(
       "`./cloud restore` raises it for the only controller: so many of its reinstallations kept the databases. Default none.",
@@ -252,6 +257,22 @@ const host = z.strictObject({
         .describe("Account that may switch the power. Default: that of inventory.bmc.")
         .optional(),
       cipher: cipher("Default: that of inventory.bmc.").optional(),
+      fingerprint: text(
+        /^[\dA-F]{2}(?::[\dA-F]{2}){31}$/,
+        "is not a SHA-256 fingerprint",
+        "remove it, and run ./cloud host trust",
+        (given) =>
+          given
+            .toUpperCase()
+            .replace(/^SHA256(?::| FINGERPRINT=)|[\s:]/g, "")
+            .replace(/..(?=.)/g, "$&:"),
+      )
+        .meta({
+          description:
+            "For Redfish: the SHA-256 of its certificate, in place of inventory.bmc.authority. `./cloud host trust` sets it. Default none.",
+          examples: [Array.from({ length: 32 }, () => "AB").join(":")],
+        })
+        .optional(),
       ownPassword: flag(false).describe(
         "Whether its password is the secret bmc-HOST instead of pacemaker-bmc. Default false.",
       ),
@@ -334,7 +355,7 @@ const inventory = z
         port: port("Default 623 (UDP) for IPMI, 443 (TCP) for Redfish.").optional(),
         cipher: cipher("Default 17. For older BMCs that refuse it, set 3.").default(17),
         authority: pemFile(
-          "For Redfish: PEM file with the CA of the BMCs, or with their self-signed certificates. Default: they are not verified.",
+          "For Redfish: PEM file with the CA of the BMCs, or with their self-signed certificates. Default: each has a bmc.fingerprint.",
         ).optional(),
       })
       .describe("Settings of all BMCs.")

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { writeCredentials } from "../access/credentials";
 import { OpenStack } from "../access/openstack";
-import { tagOf } from "../config/restore";
+import { restoreOf, tagOf } from "../config/restore";
 import type { Outputs } from "../core/outputs";
 import { Repository } from "../operations/backup/client";
 import { sshConfig } from "../access/ssh";
@@ -25,9 +25,11 @@ import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
 import { usesTls } from "../core/tls-stages";
 import { Batches } from "./batches";
+import { bmcRefusals, unverifiedLine } from "./bmc-trust";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { depart, departureObjections } from "./departures";
+import { exposures, keyRefusals, noteExposures } from "./exposure";
 import { firstServers } from "./first-server";
 import { healthWithin, problems } from "./health";
 import { healthTable } from "./health-table";
@@ -38,7 +40,7 @@ import { PHASE, REFUSED } from "./messages";
 import { endOrphans } from "./orphans";
 import { precheck, table as findingsTable } from "./precheck";
 import { releaseChange, releaseRefusals } from "./release";
-import { checkBackup, restoreObjections } from "./restore";
+import { checkBackup, endsRestore, isClosed, restoreObjections, STAYS_CLOSED } from "./restore";
 import { Rollout } from "./rollout";
 import { rulesOf, violations } from "./rules";
 import { securityLines, securityRefusals } from "./security";
@@ -96,6 +98,8 @@ export class Guards {
     refuse([
       ...life.refusals,
       ...tiedRefusals(this.state.resources, life.rebuilt),
+      ...bmcRefusals(cloud, this.state),
+      ...keyRefusals(cloud, this.state, life.rebuilt),
       ...growthRefusals(cloud, this.state),
       ...layoutRefusals(cloud, this.state),
       ...rotationRefusals(cloud, this.state),
@@ -106,6 +110,9 @@ export class Guards {
     if (change) void pulumi.log.info(change.line);
     for (const line of [...life.lines, ...securityLines(cloud, this.state)])
       void pulumi.log.info(line);
+    const exposed = exposures(cloud, this.state).map(({ text }) => text);
+    for (const line of [unverifiedLine(cloud.hosts) ?? [], exposed].flat())
+      void pulumi.log.warn(line);
   }
 
   /** Names the batches, and judges the planned steps by the rules. It connects to no host. */
@@ -143,13 +150,16 @@ export class Guards {
     else if (cloud.security.rotation === "used")
       await replaceSshKeys(cloud, this.lasting(), this.secrets, outputs);
     if (cloud.backend === "inventory" && this.runs("precheck")) await this.precheck();
+    await this.checkRepaired(outputs);
     await this.checkQuorum(outputs);
     await this.checkUpgrade(outputs);
+    await this.noteExposures(outputs);
     await this.retire(outputs);
     await this.repair(outputs);
     if (this.runs("updates")) await this.update(outputs);
     // If a step of a new cloud fails, `./cloud ssh` and `logs` have to work.
-    if (sharesTexts || (known.length === 0 && this.runs("health")))
+    // A reinstalled host has new keys.
+    if (sharesTexts || this.life.rebuilt.length > 0 || (known.length === 0 && this.runs("health")))
       writeCredentials(cloud, outputs);
     const seconds = this.runs("health") ? this.healthySeconds : undefined;
     if (seconds !== undefined && this.batches.line) needCredentials(cloud, outputs);
@@ -180,6 +190,7 @@ export class Guards {
       throw new Error(
         "the change is applied, but the cloud is not healthy. Fix: see the failed checks, then ./cloud status",
       );
+    if (restoreOf(cloud) && (await isClosed(cloud))) return pulumi.log.warn(STAYS_CLOSED);
     if (
       cloud.backend === "lab" &&
       (hasNewSteps || life.rebuilt.length > 0) &&
@@ -268,6 +279,20 @@ export class Guards {
     await depart(cloud, life.departing, state, planned, status);
   }
 
+  private async noteExposures(outputs: Outputs): Promise<void> {
+    const found = exposures(this.cloud, this.state);
+    if (found.length === 0) return;
+    needCredentials(this.cloud, outputs);
+    await noteExposures(this.cloud, this.lasting(), found);
+  }
+
+  private async checkRepaired(outputs: Outputs): Promise<void> {
+    if (!endsRestore(this.cloud, this.state)) return;
+    needCredentials(this.cloud, outputs);
+    if (await isClosed(this.cloud))
+      refuse([`backup.restore and the controllers have to stay as they are: ${STAYS_CLOSED}`]);
+  }
+
   private async checkRestore(restored: readonly HostConfig[]): Promise<void> {
     const { cloud, known, life, secrets } = this;
     if (life.rebuilt.length > restored.length || deadHosts(known, cloud).length > 0)
@@ -303,7 +328,7 @@ export class Guards {
   private async update(outputs: Outputs): Promise<void> {
     const { cloud, life, state } = this;
     if (!cloud.update) return;
-    const rollout = new Rollout(cloud, state, () => this.login(outputs, "internal"), status);
+    const rollout = new Rollout(cloud, state, status);
     if (rollout.hosts.length === 0) return;
     if (life.rebuilt.length > 0)
       refuse([

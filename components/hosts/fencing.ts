@@ -8,6 +8,7 @@ import { scriptFile } from "../core/document";
 const IPMITOOL = "/usr/local/lib/openstack-ha/ipmitool";
 const BMC_PASSWORD = "/etc/openstack-ha/bmc-password";
 const REDFISH_AGENT = "fence_redfish_timeout";
+const FINGERPRINTS = "/etc/openstack-ha/bmc-fingerprints";
 const VIRSH_AGENT = "fence_virsh_strict";
 
 type Timing = Pick<Cloud, "fencing" | "timeFactor">;
@@ -63,12 +64,14 @@ export function bmcFencing(cloud: Timing, host: string, bmc: Bmc): Fencing {
         ipport: bmc.port,
         password_script: `cat ${password}`,
         power_wait: 0,
+        // With a fingerprint, the wrapper verifies the BMC in place of the agent.
         ...(bmc.authority ? { ssl_secure: 1 } : { ssl_insecure: 1 }),
         username: bmc.user,
       },
       files: {
         ...files,
         ...(bmc.authority && { "/etc/openstack-ha/bmc-authority.pem": { content: bmc.authority } }),
+        [`${FINGERPRINTS}/${bmc.address}_${bmc.port}`]: { content: `${bmc.fingerprint ?? ""}\n` },
         [`/usr/sbin/${REDFISH_AGENT}`]: {
           content: wrapper(cloud, REDFISH_AGENT),
           mode: "0755",

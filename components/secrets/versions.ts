@@ -62,11 +62,15 @@ export const PER_SEED = 1_000_000;
 export function versionInSeed(cloud: Versioned, secret: string): number {
   const name = originOf(cloud, secret).replace(/^ssh-known-/, "ssh-host-");
   const claims = claimsOf(cloud, name);
+  const owner = /^(?:ssh-host|tls-controller|tls-host)-(.*)/.exec(name)?.[1];
+  const { keys = 1 } = byName(cloud.hosts).get(owner ?? "") ?? {};
   if (claims) {
-    const hash = digest(JSON.stringify([claims, cloud.security.certificatesUntil]));
+    const more = keys > 1 ? [keys] : [];
+    const hash = digest(JSON.stringify([claims, cloud.security.certificatesUntil, ...more]));
     return 1 + (parseInt(hash.slice(0, 12), 16) % PER_SEED);
   }
   const version = cloud.secretVersions[name];
+  if (keys > 1) return (version ?? 1) + keys - 1;
   // A rotation's key has its number in its name.
   return version === undefined || findSecret(cloud.catalogue, name, new Set())?.per === "rotation"
     ? 1

@@ -1,6 +1,6 @@
 """One request to a server's BMC, by Redfish. JSON on standard input, and JSON on standard output.
 
-The input has `url`, `user`, `password`, perhaps `authority` (PEM), `seconds` for the power, and `verb`:
+The input has `url`, `user`, `password`, `authority` (PEM) or `fingerprint`, `seconds` for the power, and `verb`:
 
   describe     what the server is, and whether it can boot a medium. With `hardware`, also its ports and disks
   boot-medium  switch it off, insert the URL `image`, and boot that once
@@ -46,9 +46,15 @@ class Server:
         self.seconds: float = request["seconds"]
         # Not a session: a BMC has few, and a killed command would keep one.
         login = sushy.auth.BasicAuth(request["user"], request["password"])
-        root = sushy.Sushy(
-            request["url"], auth=login, verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10
+        connector = sushy.connector.Connector(
+            request["url"], verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10
         )
+        # sushy has no option for a fingerprint. urllib3 compares it after the handshake, before it sends anything.
+        adapters = connector._session.adapters
+        del adapters["http://"]
+        if verify is False:
+            adapters["https://"].init_poolmanager(1, 1, assert_fingerprint=request["fingerprint"])
+        root = sushy.Sushy(request["url"], auth=login, connector=connector)
         systems = root.get_system_collection().members_identities
         if len(systems) != 1:
             raise Refusal(f"expected a BMC of one server, got one of {len(systems)}. Fix: use the address of the server's own BMC")
@@ -184,6 +190,8 @@ def explained(error: Exception, user: str) -> str:
             return f"the BMC refuses the account {user} with this password. Fix: correct the account or its password"
         return f"the account {user} may not do this: {error.detail}. Fix: give it the role Administrator"
     if isinstance(error, exceptions.ConnectionError):
+        if "Fingerprints did not match" in str(error):
+            return "expected the certificate of bmc.fingerprint, got another. Fix: if it was renewed, run `./cloud host trust HOST`"
         if "CERTIFICATE_VERIFY_FAILED" in str(error):
             return (
                 "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"

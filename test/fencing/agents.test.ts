@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { readScript, RUNNER } from "../../components/core/document";
@@ -13,6 +13,10 @@ import { finish, type Outcome, room, type Room, until } from "../unit/support/ru
 // Debian's fence agents, with the files and parameters of production clouds. Each test has a network that is only a loopback.
 
 const BMC = ["/usr/bin/python3", path.join(__dirname, "bmc.py")];
+
+const REQUEST = "req -x509 -newkey ed25519 -nodes -subj /CN=bmc -keyout -".split(" ");
+const newPair = (): string => execFileSync("openssl", REQUEST, { encoding: "utf8", stdio: "pipe" });
+const PINNED = newPair();
 
 let metal: Planned;
 let virtual: Planned;
@@ -28,7 +32,12 @@ test.before(async () => {
   metal = await planned("Pulumi.production.example.yaml", {
     secrets: { "pacemaker-bmc": "not-the-real-one" },
     "hosts[1].bmc": { address: "127.0.0.1", port: 6230, cipher: 3 },
-    "hosts[2].bmc": { address: "127.0.0.1", port: 8443, protocol: "redfish" },
+    "hosts[2].bmc": {
+      address: "127.0.0.1",
+      port: 8443,
+      protocol: "redfish",
+      fingerprint: new X509Certificate(PINNED).fingerprint256,
+    },
   });
   withSbd = await planned("Pulumi.libvirt.yaml", { "fencing.method": "sbd" });
   virtual = await planned("Pulumi.libvirt.yaml", {
@@ -135,14 +144,10 @@ user 2 true "fence" "secret" admin 10 md5
   return [ctl1, r];
 }
 
-async function redfish(t: ExecutionContext): Promise<[Controller, Room]> {
+async function redfish(t: ExecutionContext, pair = PINNED): Promise<[Controller, Room]> {
   const r = room(t);
   const ctl1 = await Controller.of(t, metal);
-  const request = "req -x509 -newkey ed25519 -nodes -subj /CN=bmc -keyout -";
-  r.write(
-    "tls.pem",
-    execFileSync("openssl", request.split(" "), { encoding: "utf8", stdio: "pipe" }),
-  );
+  r.write("tls.pem", pair);
   ctl1.image.beside(...BMC, r.root, "redfish", "8443");
   await ctl1.listens(8443);
   return [ctl1, r];
@@ -189,6 +194,20 @@ test.serial(
     }
   },
 );
+
+test("redfish: a BMC without the pinned certificate gets no request, and its host isn't off", async (t) => {
+  const [ctl1, r] = await redfish(t, newPair());
+  for (const action of ["status", "off"])
+    t.like(await ctl1.fence("ctl3", action), { status: 1 }, action);
+  t.regex((await ctl1.fence("ctl3", "status")).stdout, /Fingerprints did not match/);
+  t.false(existsSync(r.at("asked")));
+});
+
+test("redfish: a cloud that has not pinned its BMCs yet still fences", async (t) => {
+  const [ctl1] = await redfish(t, newPair());
+  ctl1.image.must("echo >/etc/openstack-ha/bmc-fingerprints/127.0.0.1_8443");
+  t.regex((await ctl1.fence("ctl3", "status")).stdout, /Status: ON/);
+});
 
 test("redfish: a refused power command is an error", async (t) => {
   const [ctl1] = await redfish(t);

@@ -44,6 +44,7 @@ class Redfish(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Every page has all that the agent looks for."""
+        ASKED.touch()
         page = {
             "Systems": {"@odata.id": "/redfish/v1/Systems"},
             "Members": [{"@odata.id": SYSTEM}],

@@ -1,16 +1,19 @@
+import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import * as http from "node:http";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { Draft } from "../../cli/operations/discover/draft";
-import { askBmcs, bmcsAmong, proposeEmpty } from "../../cli/operations/discover/empty";
+import { askBmcs, bmcsAmong, pinned, proposeEmpty } from "../../cli/operations/discover/empty";
 import { hasSerial, Redfish } from "../../cli/operations/install/bmc";
 import { MediaServer, type Offer } from "../../cli/operations/install/serve";
+import { redfishFacts } from "../../components/guards/precheck/bmcs";
 import { optionsOf, parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { temporaryFolder } from "../unit/support/runner";
 import {
   Bmc,
   CERTIFICATE,
+  FINGERPRINT,
   link,
   list,
   PASSWORD,
@@ -24,7 +27,12 @@ import {
 
 const redfish = ({ port }: Bmc, password = PASSWORD, authority?: string): Redfish =>
   new Redfish(
-    { address: "127.0.0.1", port, user: USER, ...(authority && { authority }) },
+    {
+      address: "127.0.0.1",
+      port,
+      user: USER,
+      ...(authority ? { authority } : { fingerprint: FINGERPRINT }),
+    },
     password,
   );
 
@@ -110,7 +118,10 @@ test("a wrong password, account, certificate or address gets one error, and chan
     noMedia: null,
   });
   await t.throwsAsync(
-    new Redfish({ address: "127.0.0.1", port: 9, user: USER }, PASSWORD).identity(),
+    new Redfish(
+      { address: "127.0.0.1", port: 9, user: USER, fingerprint: FINGERPRINT },
+      PASSWORD,
+    ).identity(),
     { message: /expected an answer by Redfish, got none/ },
   );
   t.deepEqual(bmc.changes, []);
@@ -118,6 +129,30 @@ test("a wrong password, account, certificate or address gets one error, and chan
   await t.throwsAsync(redfish(reader).do("off"), {
     message: /the account fence may not do this: .* Fix: give it the role Administrator/,
   });
+});
+
+test("neither the installer nor the precheck gives a password to a BMC that isn't proven", async (t) => {
+  const bmc = await Bmc.start(t);
+  const cloud = parsedCloud(readStackFile("examples/three-servers.yaml"), "site");
+  const at = { ...cloud.hosts[0]!.bmc!, address: "127.0.0.1", port: bmc.port, user: USER };
+  const precheck = (more: object) => redfishFacts(cloud, { ...at, ...more }, `${PASSWORD}\n`);
+  const other = { fingerprint: Array.from({ length: 32 }, () => "AB").join(":") };
+  await t.throwsAsync(new Redfish(at, PASSWORD).identity(), { message: /not pinned/ });
+  await t.throwsAsync(new Redfish({ ...at, ...other }, PASSWORD).identity(), {
+    message: /expected the certificate of bmc\.fingerprint, got another\. Fix: .*host trust/,
+  });
+  for (const more of [{}, other]) t.like(await precheck(more), { untrusted: FINGERPRINT });
+  const authority = fs.readFileSync(
+    path.join(__dirname, "../../tls/production.example.pem"),
+    "utf8",
+  );
+  t.truthy((await precheck({ authority })).problem);
+  t.is(bmc.logins, 0);
+  for (const more of [
+    { fingerprint: FINGERPRINT },
+    { authority: new X509Certificate(CERTIFICATE).toString() },
+  ])
+    t.like(await precheck(more), { powerOn: true, guid: UUID });
 });
 
 test("without a licence or a drive, the error names --iso", async (t) => {
@@ -225,7 +260,7 @@ async function discovered(t: ExecutionContext, quirks: readonly Quirks[]): Promi
       `${i === 1 ? "https://" : ""}${USER}@127.0.0.1:${port}${i === 1 ? "/redfish/v1/" : ""}`,
   );
   const draft = new Draft();
-  proposeEmpty(draft, await askBmcs((await bmcsAmong(targets))!, PASSWORD));
+  proposeEmpty(draft, await askBmcs(await pinned((await bmcsAmong(targets))!), PASSWORD));
   t.deepEqual(
     bmcs.flatMap(({ changes }) => changes),
     [],
@@ -262,7 +297,7 @@ test("discovery gives a stack that is valid once the operator has added the netw
         port1: { mac: "b0:7b:25:00:02:a1" },
         port3: { mac: "b0:7b:25:00:02:01" },
       },
-      bmc: { protocol: "redfish", user: USER },
+      bmc: { protocol: "redfish", user: USER, fingerprint: FINGERPRINT },
     },
   );
   t.truthy(options.controllerSize);

@@ -1,6 +1,7 @@
 // What the precheck asks for, against real SSH servers on loopback: it gets in, says why it does not, and changes nothing.
 
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import {
   chmodSync,
   mkdirSync,
@@ -138,6 +139,11 @@ test.before(async () => {
   const redfish = await redfishServer("127.0.0.12");
   set(raw, "hosts[1].bmc.protocol", "redfish");
   set(raw, "hosts[1].bmc.port", (redfish.address() as AddressInfo).port);
+  set(
+    raw,
+    "hosts[1].bmc.fingerprint",
+    new X509Certificate(readFileSync(at("bmc.pem"))).fingerprint256,
+  );
   cloud = parsedCloud(raw, "precheck");
 
   const trap = at("bin");

@@ -5,6 +5,7 @@ import { printable } from "../../../components/util/text";
 import { type Hardware, type Identity, Redfish } from "../install/bmc";
 import { gib } from "../install/facts";
 import { namedPorts, proposedDisks } from "../install/proposal";
+import { fingerprintOf } from "../trust";
 import type { Draft } from "./draft";
 import { proposeSize, askProviderNetworks } from "./propose";
 
@@ -16,9 +17,12 @@ export interface BmcAddress {
   readonly user: string;
 }
 
-export type Server = Hardware & Identity & { readonly bmc: BmcAddress };
+type PinnedBmc = BmcAddress & { readonly fingerprint: string };
+
+export type Server = Hardware & Identity & { readonly bmc: PinnedBmc };
 
 const HTTPS_PORT = 443;
+const ANSWER_SECONDS = 20;
 const FIRST_ID = 11;
 
 /**
@@ -70,16 +74,26 @@ function speaksRedfish({ address, port }: BmcAddress): Promise<boolean> {
   });
 }
 
+/** With the certificates that they show. They get no password. */
+export function pinned(bmcs: readonly BmcAddress[]): Promise<PinnedBmc[]> {
+  return ofAll(bmcs, async (bmc) => ({
+    ...bmc,
+    fingerprint: await fingerprintOf(bmc, ANSWER_SECONDS),
+  }));
+}
+
+export function askBmcs(bmcs: readonly PinnedBmc[], password: string): Promise<Server[]> {
+  return ofAll(bmcs, async (bmc) => ({ ...(await new Redfish(bmc, password).hardware()), bmc }));
+}
+
 /** @throws Error that names every BMC without an answer. */
-export async function askBmcs(bmcs: readonly BmcAddress[], password: string): Promise<Server[]> {
-  const answers = await Promise.allSettled(
-    bmcs.map(async (bmc) => ({ ...(await new Redfish(bmc, password).hardware()), bmc })),
-  );
+async function ofAll<B, T>(bmcs: readonly B[], ask: (bmc: B) => Promise<T>): Promise<T[]> {
+  const answers = await Promise.allSettled(bmcs.map(ask));
   const problems = answers.flatMap((each) =>
     each.status === "rejected" ? (each.reason as Error).message : [],
   );
   if (problems.length > 0) throw new Error(problems.join("\n"));
-  return answers.map((each) => (each as PromiseFulfilledResult<Server>).value);
+  return answers.map((each) => (each as PromiseFulfilledResult<T>).value);
 }
 
 /** Pure. */
@@ -149,6 +163,7 @@ export function proposeEmpty(draft: Draft, servers: readonly Server[]): void {
         address: bmc.address,
         ...(bmc.port !== port && { port: bmc.port }),
         ...(bmc.user !== user && { user: bmc.user }),
+        fingerprint: bmc.fingerprint,
       },
     });
     proposeParts(

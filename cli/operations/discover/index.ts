@@ -3,7 +3,7 @@ import { fingerprint } from "../../../components/guards/precheck/judge";
 import { isBmcPassword } from "../../../components/config/secret-names";
 import { askSecret } from "../../terminal";
 import { Draft } from "./draft";
-import { askBmcs, bmcsAmong, proposeEmpty } from "./empty";
+import { askBmcs, bmcsAmong, pinned, proposeEmpty } from "./empty";
 import { convert } from "./kolla";
 import { lookAt, type Machine } from "./machine";
 import { propose } from "./propose";
@@ -72,8 +72,13 @@ async function describeServers(
   const targets = names.flatMap((each) => each.split(/[\s,]+/)).filter(Boolean);
   const bmcs = await bmcsAmong(targets);
   if (bmcs) {
+    const shown = await pinned(bmcs);
+    const rows = columns(shown.map((each) => [each.address, each.fingerprint]));
+    console.error(
+      ["Only the BMCs with these certificates (SHA-256) get the password:", ...rows].join("\n  "),
+    );
     const bmcPassword = await passwordOfBmcs();
-    proposeEmpty(draft, await askBmcs(bmcs, bmcPassword));
+    proposeEmpty(draft, await askBmcs(shown, bmcPassword));
     return { bmcPassword };
   }
   const machines = await lookAt(targets, sshConfig);

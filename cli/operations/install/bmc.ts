@@ -41,7 +41,7 @@ const POWER_SECONDS = 300;
 
 export class Redfish {
   constructor(
-    readonly bmc: Pick<Bmc, "address" | "authority" | "port" | "user">,
+    readonly bmc: Pick<Bmc, "address" | "authority" | "fingerprint" | "port" | "user">,
     private readonly password: string,
   ) {}
 
@@ -63,11 +63,13 @@ export class Redfish {
   }
 
   private async ask<T>(request: object): Promise<T> {
-    const { address, authority, port, user } = this.bmc;
+    const { address, authority, fingerprint, port, user } = this.bmc;
+    if (!authority && !fingerprint)
+      throw new Error(`BMC ${address}: its certificate is not pinned. Fix: ./cloud host trust`);
     const seconds = stretched(POWER_SECONDS);
     const login = { url: redfishUrl(address, port), user, password: this.password, authority };
     const { status, stdout, stderr } = await collect(scriptPath("install/redfish"), [], {
-      input: JSON.stringify({ ...login, ...request, seconds }),
+      input: JSON.stringify({ ...login, fingerprint, ...request, seconds }),
       timeout: 6000 * seconds,
     });
     if (status === 0) return JSON.parse(stdout) as T;

@@ -2,12 +2,15 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { HostError } from "../../../components/access/ssh";
 import {
+  type Bmc,
   type Cloud,
   type HostConfig,
   refuseMissingPasswords,
   type StackSecrets,
 } from "../../../components/config";
 import { bmcSecret } from "../../../components/config/secret-names";
+import { isUnverified } from "../../../components/guards/bmc-trust";
+import { answerSeconds } from "../../../components/hosts/fencing";
 import type { KnownHost } from "../../../components/guards/host-life";
 import { printable } from "../../../components/util/text";
 import { openStack } from "../../project/engine";
@@ -16,6 +19,7 @@ import { checkedSecrets, ensureSeed, stackSecrets } from "../../project/state";
 import { useTimeFactor } from "../../../components/core/time";
 import { announce } from "../../terminal";
 import { Logins } from "../logins";
+import { fingerprintOf, pin } from "../trust";
 import { hasSerial, type Identity, Redfish } from "./bmc";
 import type { Facts } from "./facts";
 import { INSTALLED } from "./files";
@@ -109,12 +113,26 @@ export class Session {
       return { host, installer, isBooted, bmc: undefined, identity: undefined };
     }
     refuseMissingPasswords(cloud, { ...cloud, hosts: [host] }, secrets.secrets);
-    const bmc = new Redfish(host.bmc, secrets.secrets![bmcSecret(host.name, host.bmc)]!);
+    const bmc = new Redfish(
+      await this.verifiable(host),
+      secrets.secrets![bmcSecret(host.name, host.bmc)]!,
+    );
     const identity = await bmc.identity();
     refuseOther(host, identity.serials, `BMC ${host.bmc.address}`);
     if (identity.noMedia && !isBooted)
       throw new Error(`BMC ${host.bmc.address}: ${identity.noMedia}`);
     return { host, installer, isBooted, identity, bmc: identity.noMedia ? undefined : bmc };
+  }
+
+  /** At first contact, the stack file gets the fingerprint of the BMC's certificate. */
+  private async verifiable(host: HostConfig): Promise<Bmc> {
+    if (!isUnverified(host)) return host.bmc!;
+    const fingerprint = await fingerprintOf(host.bmc!, answerSeconds(this.cloud));
+    this.say(
+      host,
+      `pinned its BMC's certificate in ${pin(this.cloud.stack, host, fingerprint)}: ${fingerprint}`,
+    );
+    return { ...host.bmc!, fingerprint };
   }
 
   /** Boots the installers side by side, and does the work in each. One host's error doesn't stop the others. */

@@ -1,5 +1,6 @@
-import { cephDevices } from "../../../components/config/hosts";
+import { cephDevices, shortName } from "../../../components/config/hosts";
 import { isEmptied } from "../../../components/config/storage";
+import { noteWipe } from "../../../components/guards/exposure";
 import { ask, knownHost } from "../../terminal";
 import { diskAt, missingDisk } from "./judge";
 import { forEach, needInstallOption, Session } from "./session";
@@ -61,6 +62,23 @@ export async function wipe(
     installer.forget();
     session.say(host, "is empty and off");
   });
-  if (known) console.log(`Now remove ${host.name} from hosts, and run ./cloud up.`);
+  if (!known) return true;
+  await noteWipe(session.cloud, host.name, known);
+  console.log(`Now remove ${host.name} from hosts, and run ./cloud up.`);
   return true;
+}
+
+/** `./cloud host wipe --done`. Of a host in service, it means the disks that were replaced. */
+export async function noteErased(stack: string, given: string): Promise<number> {
+  const { cloud, known } = await Session.open(stack);
+  const name = shortName(given);
+  const leaving = known.find(
+    (each) => each.name === name && (isEmptied(each) || each.state === "absent"),
+  );
+  if (!(await noteWipe(cloud, name, leaving)) && !leaving)
+    throw new Error(
+      `the cloud has noted no former disk of ${name}. Fix: use the name that ./cloud status shows`,
+    );
+  console.log(`The cloud counts the former disks of ${name} as erased.`);
+  return 0;
 }

@@ -122,6 +122,8 @@ export interface HostFacts {
 
 export interface BmcFacts {
   readonly problem?: string;
+  /** The fingerprint of a certificate that isn't pinned. The BMC got no password. */
+  readonly untrusted?: string;
   readonly powerOn?: boolean;
   /** As the controller writes it. */
   readonly guid?: string;

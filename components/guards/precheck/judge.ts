@@ -704,6 +704,14 @@ function judgeBmcs(cloud: Cloud, facts: Facts, known: readonly Known[], on: AtHo
     if (!bmc || !answer) continue;
     const at = on(name);
     const add = at("bmc", ".bmc.address");
+    if (answer.untrusted) {
+      at("bmc", ".bmc.fingerprint")(
+        `${bmc.address} shows the certificate ${answer.untrusted}, which is not pinned, so it got no password`,
+        `if it is that of the BMC, run ./cloud host trust ${name}`,
+        !bmc.fingerprint && isDeployed(name) ? "warning" : undefined,
+      );
+      continue;
+    }
     // `invalid authentication algorithm`, `no matching cipher suite`: ipmitool's words for what a controller answers.
     if (/invalid \w+ algorithm|cipher suite/.test(answer.problem ?? "")) {
       at("bmc", ".bmc.cipher")(

@@ -2,6 +2,7 @@ import { type Cloud, otherControllers } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import type { Host } from "../../core/host";
 import { dropInPath, type IniSections } from "../../util/render";
+import { noticed } from "../../core/operations";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { commandFiles } from "../../release/environment";
 import { versionOf } from "../../secrets/versions";
@@ -42,6 +43,18 @@ export const keystone: Service = {
   health: "/healthcheck for HAProxy. `status` also gets and validates a token",
   memoryMiB: 250,
   operations: {
+    notices: { script: "keystone/notices.sh" },
+    alerts: [
+      {
+        name: "SecretsExposed",
+        ...noticed("exposed"),
+        minutes: 60,
+        severity: "warning",
+        cause:
+          "A disk that has left the cloud, or a compute host, has had passwords that still work.",
+        remedy: "Rotate them, as `./cloud status` says.",
+      },
+    ],
     backup: { tables: ["keystone.project", "keystone.user"] },
     purge: [{ account: "keystone", command: "keystone-manage trust_flush" }],
   },

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import * as https from "node:https";
@@ -68,7 +69,11 @@ export const CERTIFICATE = execFileSync(
   { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] },
 );
 
+export const FINGERPRINT = new X509Certificate(CERTIFICATE).fingerprint256;
+
 export class Bmc {
+  /** Requests that had a password. */
+  logins = 0;
   power = "On";
   /** What the server has booted at each start: `disk`, `legacy`, or the first bytes of the medium. */
   readonly boots: string[] = [];
@@ -118,6 +123,7 @@ export class Bmc {
   private async answer(request: IncomingMessage): Promise<Answer> {
     const { headers, method, url = "" } = request;
     const path = url.replace(/\/?(\?.*)?$/, "");
+    if (headers.authorization) this.logins++;
     const sent = await text(request);
     if (
       path !== "/redfish/v1" &&
