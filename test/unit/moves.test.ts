@@ -57,7 +57,7 @@ test("a drain moves running servers live and stopped ones cold, and then evacuat
   t.regex(await run("drain", {}, "--check"), /disabled cmp2 in Nova.*moved 2 servers off cmp2/s);
   t.deepEqual(asked(), []);
   t.is(await run("drain"), "changed: disabled cmp2 in Nova, moved 2 servers off cmp2");
-  t.is(await run("evacuate"), "changed: forced down cmp2 in Nova, evacuated 1 servers of cmp2");
+  t.is(await run("evacuate"), "changed: forced down cmp2 in Nova, evacuated c3");
   t.deepEqual(asked(), [
     DISABLED,
     live("a1"),

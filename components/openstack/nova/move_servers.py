@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 import openstack  # type: ignore[import-not-found]
-from keystoneauth1.exceptions import ClientException  # type: ignore[import-not-found]
+from keystoneauth1.exceptions import ClientException
 
 Json = dict[str, Any]
 
@@ -263,7 +263,8 @@ class Host:
         self.refuse_lossy_evacuation(servers)
         # Nova would notice by itself, later.
         self.update("forced down", forced_down=True)
-        self.nova.change(f"evacuated {len(servers)} servers of {self.name}", lambda: [self.move(each, "evacuate", {}) for each in servers])
+        for each in servers:
+            self.nova.change(f"evacuated {each['id']}", partial(self.move, each, "evacuate", {}))
 
 
 def work(nova: Nova, params: Json) -> None:
