@@ -7,4 +7,4 @@ runtime:
     packagemanager: npm
     # tsx compiles on load (no type check, no ts-node); `npm run check` checks the types.
     typescript: false
-    nodeargs: --require tsx/cjs
+    nodeargs: --require openstack-ha/register

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from "node:util";
 import type { ResourceState } from "../components/core/state";
 
 export { documentOf, type Inputs, nameOf, type ResourceState } from "../components/core/state";
@@ -60,13 +61,15 @@ function read(text: string): (Partial<Plan> & { changeSummary?: unknown }) | nul
 export function failure({ stdout, stderr }: { stdout: string; stderr: string }): string {
   const errors = (read(stdout)?.diagnostics ?? [])
     .filter(({ severity }) => severity === "error")
-    .map(({ message }) =>
-      message
-        .replace(/<\{%[^%]*%\}>/g, "")
-        .trim()
-        .replace(/^error: /, ""),
-    );
-  return errors.join("\n") || stderr.trim() || stdout.trim();
+    .map(({ message }) => plainMessage(message).replace(/^error: /, ""));
+  return errors.join("\n") || plainMessage(stderr) || plainMessage(stdout);
+}
+
+/** Without colours, and without the lines of a stack that are in Node.js or in another package. */
+export function plainMessage(message: string): string {
+  return stripVTControlCharacters(message.replace(/<\{%[^%]*%\}>/g, ""))
+    .replace(/^ +at .*(?:\bnode:|\/node_modules\/(?!openstack-ha\/)).*:\d+\)?$\n?/gm, "")
+    .trim();
 }
 
 /** The host that a resource's name ends with: `base-runner-ctl1`. */

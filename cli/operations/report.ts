@@ -7,11 +7,13 @@ import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
 import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
 import { readPlan } from "../project/plan-file";
-import { planned } from "../project/room";
+import { planned, withoutFolders } from "../project/room";
 import { stackCloud } from "../project/stack";
 import { ROOT } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
+import { withConfiguration } from "../../plan/report/options";
+import { configurationOf } from "../../components/config";
 
 /**
  * `./cloud preview --report`: what a change does, as Markdown for the comment of a pull request. With a base, it needs no state, secret
@@ -60,7 +62,8 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
   // A report is often made on another machine than the operator's, with another passphrase.
   const rules = rulesOf(cloud).filter(({ name }) => name !== "passphrase-outside-the-lab");
   const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };
-  return { plan, catalogue, notes, violations: violations(judged, rules) };
+  const configured = options.base ? plan : withConfiguration(plan, configurationOf(cloud));
+  return { plan: configured, catalogue, notes, violations: violations(judged, rules) };
 }
 
 async function chosenPlan(
@@ -77,7 +80,7 @@ async function sinceLastUp(stack: string) {
   // The report lists broken rules itself.
   const command = ["preview", "--stack", stack, "--json", "--show-sames"];
   const outcome = await runPulumi(command, { env: skipping("policies") });
-  if (outcome.status !== 0) throw new Error(failure(outcome));
+  if (outcome.status !== 0) throw new Error(withoutFolders(failure(outcome), ROOT));
   return {
     plan: parsePlan(outcome.stdout),
     notes: ["Compared with the stack's state: what was last applied."],

@@ -18,13 +18,21 @@ import { valuesOfFile } from "./first-values";
 import { namesOf } from "./stack-file";
 import { readText } from "../../components/config/text-file";
 import { discard, privateFolder } from "../../components/util/files";
+import { CLOUD } from "../../components/core/state";
+import { withConfiguration } from "../../plan/report/options";
 
 /** The seed of every preview, and of no cloud: equal secrets look equal in two plans. */
 const SEED = "of-a-preview-alone-and-never-of-a-cloud-0123456789";
 
 interface SavedPlan {
   readonly resourcePlans: Readonly<
-    Record<string, { readonly goal: { readonly inputDiff?: { readonly adds?: Inputs } } }>
+    Record<
+      string,
+      {
+        readonly goal: { readonly inputDiff?: { readonly adds?: Inputs } };
+        readonly state?: Inputs;
+      }
+    >
   >;
 }
 
@@ -38,7 +46,7 @@ export class Room {
   private readonly backend = path.join(this.folder, "backend");
 
   private constructor(
-    root: string,
+    private readonly root: string,
     readonly stack: string,
   ) {
     fs.mkdirSync(this.backend);
@@ -104,8 +112,10 @@ export class Room {
       env,
     );
     const { resourcePlans } = JSON.parse(fs.readFileSync(file, "utf8")) as SavedPlan;
+    const plan = parsePlan(stdout);
+    const cloud = plan.steps.find(({ newState }) => newState?.type === CLOUD)?.urn ?? "";
     return {
-      plan: parsePlan(stdout),
+      plan: withConfiguration(plan, resourcePlans[cloud]?.state?.configuration),
       inputs: new Map(
         Object.entries(resourcePlans).map(([urn, { goal }]) => [urn, goal.inputDiff?.adds ?? {}]),
       ),
@@ -125,13 +135,24 @@ export class Room {
       // The report lists broken rules itself.
       env: { ...environment, ...skipping("policies"), ...env },
     });
-    if (outcome.status !== 0) throw new Error(failure(outcome));
+    if (outcome.status !== 0)
+      throw new Error(withoutFolders(failure(outcome), this.work, this.root));
     return outcome;
   }
 
   close(): void {
     discard(this.folder);
   }
+}
+
+/** Names files from their project's folder. The reader of a report has neither CI's checkout nor a temporary folder. */
+export function withoutFolders(message: string, ...folders: readonly string[]): string {
+  return folders
+    .flatMap((folder) => [fs.realpathSync(folder), folder])
+    .reduce(
+      (text, folder) => text.replaceAll(`${folder}/`, "").replaceAll(`'${folder}'`, "'.'"),
+      message,
+    );
 }
 
 /** What a checkout's program makes of a stack's file. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { stringify } from "yaml";
 import type { StepDocument } from "../../components/core/document";
 import { MEMBER } from "../../components/hosts/members";
@@ -14,6 +15,7 @@ import {
   UNKNOWN,
 } from "../plan";
 import { type Diff, unifiedDiff } from "./text";
+import { isOfCloud } from "../../components/core/state";
 
 /** What a plan changes, resource by resource, in words and texts that can be compared. Pure. */
 
@@ -30,6 +32,10 @@ export interface Change {
   readonly what: string;
   readonly before: StepDocument | undefined;
   readonly after: StepDocument | undefined;
+  /** The site's program declares it, beside the cloud. */
+  readonly isSite: boolean;
+  /** Of a site's resource: the inputs that differ. */
+  readonly inputs: readonly InputChange[];
   readonly texts: readonly TextChange[];
   readonly secrets: readonly SecretChange[];
   /** Inputs that differ in a part that is secret. */
@@ -44,7 +50,17 @@ export interface Change {
   readonly isBatched: boolean;
 }
 
-interface TextChange {
+export interface InputChange {
+  readonly name: string;
+  readonly before: unknown;
+  readonly after: unknown;
+  /** If only `up` finds out its value: the resources that it comes from. */
+  readonly sources: readonly string[] | undefined;
+  /** It is too long for a row, and is among the texts. */
+  readonly hasDiff: boolean;
+}
+
+export interface TextChange {
   /** `file /etc/hosts`, `script`, `parameter members` … */
   readonly label: string;
   readonly diff: Diff;
@@ -91,8 +107,12 @@ function changeOf(step: PlanStep, hosts: ReadonlySet<string>): Change {
   const document = after ?? before;
   const host = document?.step.host ?? hostOf(name, type, hosts);
   const reasons = step.diffReasons ?? [];
-  const texts = textChanges(oldState, newState).filter(
-    ({ label }) => op !== "create" || isWorthReading(label, type, name),
+  const isSite = !isOfCloud(step) && !type.startsWith("pulumi:");
+  const inputs = isSite ? inputChanges(step) : [];
+  const texts = textChanges(oldState, newState).filter(({ label }) =>
+    isSite
+      ? inputs.some((input) => input.name === label && input.hasDiff)
+      : op !== "create" || isWorthReading(label, type, name),
   );
   return {
     op,
@@ -104,6 +124,8 @@ function changeOf(step: PlanStep, hosts: ReadonlySet<string>): Change {
     what: document?.step.stage ?? whatOf(name, component, host),
     before,
     after,
+    isSite,
+    inputs,
     texts,
     secrets: op === "delete" ? [] : secretChanges(before, after),
     blinded: reasons.filter((reason) => isBlinded(newState?.inputs?.[reason])),
@@ -116,6 +138,36 @@ function changeOf(step: PlanStep, hosts: ReadonlySet<string>): Change {
     isBatched:
       op === "update" && newState?.bundle !== undefined && after?.params?.state !== "drained",
   };
+}
+
+export const isProvider = (type: string): boolean => type.startsWith("pulumi:providers:");
+
+/** Characters of a value that a row of a table can show. */
+const ROW_VALUE = 120;
+
+function inputChanges({ diffReasons, newState, oldState }: PlanStep): InputChange[] {
+  const [old, now] = [oldState?.inputs ?? {}, newState?.inputs ?? {}];
+  const isLong = (value: unknown): boolean => {
+    const text = JSON.stringify(value ?? null);
+    return text.length > ROW_VALUE || text.includes("\\n");
+  };
+  return Object.keys({ ...old, ...now })
+    .filter((name) => !name.startsWith("__"))
+    .filter((name) => !isDeepStrictEqual(old[name], now[name]) || diffReasons?.includes(name))
+    .sort()
+    .map((name) => ({
+      name,
+      before: old[name],
+      after: readable(now[name]),
+      sources:
+        now[name] === UNKNOWN
+          ? (newState?.propertyDependencies?.[name] ?? []).map(nameOf)
+          : undefined,
+      hasDiff:
+        newState !== undefined &&
+        [old[name], now[name]].some(isLong) &&
+        !isDeepStrictEqual(old[name], now[name]),
+    }));
 }
 
 /** Of what is no document: `base-runner-ctl1`, `lab-host-ctl1`, `host-ctl1`. */
@@ -159,7 +211,7 @@ function textChanges(
 
 /** Of what is new: its files, and what the lab and the cloud are told; not scripts, images and connections, which all have. */
 function isWorthReading(label: string, type: string, name: string): boolean {
-  if (!type.startsWith("command:")) return true;
+  if (!type.startsWith("command:")) return !isProvider(type);
   return (
     label.startsWith("file ") ||
     (label === "environment" && /^(?:lab-host|libvirt-plan)-/.test(name))
@@ -180,7 +232,8 @@ function documentTexts(document: StepDocument): [string, string][] {
   const files = Object.entries(document.files ?? {});
   return [
     ...files.map(([path, file]): [string, string] => [`file ${path}`, file.content]),
-    ...files.map(([path, { content: _, ...attributes }]): [string, string] => [
+    // A validator's arguments say nothing to a reviewer.
+    ...files.map(([path, { content: _, validate: _validate, ...attributes }]): [string, string] => [
       `attributes of ${path}`,
       Object.keys(attributes).length ? yaml(attributes) : "",
     ]),

@@ -1,13 +1,16 @@
-import { type Change, changesOf, compare, type SecretChange } from "./changes";
+import { type Change, changesOf, isProvider, type SecretChange } from "./changes";
 import { type Event, eventsOf } from "./events";
 import type { Catalogue } from "../../components/config/catalogue";
 import { unbundled } from "../bundles";
-import { type Diagnostic, nameOf, type Plan } from "../plan";
+import { type Diagnostic, nameOf, plainMessage, type Plan } from "../plan";
 import type { violations } from "../../components/guards/rules";
 import { plural } from "../../components/util/text";
-import { code, type Diff, fenced, html } from "./text";
+import { code, hostList, html, short, shortType } from "./text";
+import { type Group, groupsOf, groupText } from "./diffs";
+import { changedOptions } from "./options";
+import { isOwnText, ownChange } from "./own-change";
 
-/** A plan as the comment of a pull request: dangers first, then what changes, within a limit. Pure. */
+/** A plan as the comment of a pull request: the verdict, the operator's own change, its effects and then the details, within a limit. Pure. */
 
 export interface ReportOptions {
   readonly stack: string;
@@ -25,21 +28,35 @@ const DEFAULT_LIMIT = 60_000;
 /** Least that a report needs: its dangers, counts and groups. */
 export const LEAST_LIMIT = 8_000;
 
-/** Lines of a diff that are shown: the first that fits. With 0, only how many were added and removed. */
+/** Lines of the other diffs that are shown: the first that fits. With 0, only how many were added and removed. */
 const DIFF_LINES = [Infinity, 400, 100, 25, 6, 0];
 const CUT = "**Cut to fit into a comment.** See `./cloud preview --diff`.";
 
 export function report(resources: Plan, options: ReportOptions): string {
   const plan = unbundled(resources);
-  const { limit = DEFAULT_LIMIT } = options;
+  const { catalogue, limit = DEFAULT_LIMIT, notes = [], stack, violations: broken } = options;
   const changes = changesOf(plan);
-  const events = eventsOf(options.catalogue, plan, changes);
-  let text = "";
+  const events = eventsOf(catalogue, plan, changes);
+  const head = [
+    `## ${code(stack)}: ${verdict(plan, changes, events, broken)}`,
+    // All stacks of a pull request share a comment: their verdicts stand below each other.
+    `<details><summary>${summary(plan, changes)}</summary>`,
+    ...notes.map((note) => `> ${note}`),
+  ];
+  const effects = [dangers(events, changes), ...(broken ? [rules(broken)] : []), problems(plan)];
+  const render = (own: string, ...details: readonly string[]): string =>
+    `${[...head, own, ...effects, ...details, "</details>"].filter(Boolean).join("\n\n")}\n`;
+  // The details give way to the operator's own change. The effects take at most half of the room from it.
+  const room = Math.max(limit - Buffer.byteLength(render(" ", CUT)), limit / 2);
+  const own = ownChange(changedOptions(plan), changes, room);
+  const groups = groupsOf(changes, (change, text) => !isOwnText(change, text));
   for (const lines of DIFF_LINES) {
-    text = render(plan, changes, events, options, lines);
+    const details = [unknowns(changes), otherTexts(changes, groups, lines), resourceList(changes)];
+    const text = render(own, ...details, lines < Infinity ? CUT : "");
     if (Buffer.byteLength(text) <= limit) return text;
   }
-  return clipped(text, limit);
+  const text = render(own, CUT);
+  return Buffer.byteLength(text) <= limit ? text : clipped(render(own), limit);
 }
 
 /** Whole lines from the beginning, where the dangers are. */
@@ -53,32 +70,6 @@ function clipped(text: string, limit: number): string {
     kept.push(line);
   }
   return kept.join("\n") + end;
-}
-
-function render(
-  plan: Plan,
-  changes: readonly Change[],
-  events: readonly Event[],
-  { notes = [], stack, violations: broken }: ReportOptions,
-  diffLines: number,
-): string {
-  const parts = [
-    dangers(events, changes),
-    ...(broken ? [rules(broken)] : []),
-    problems(plan),
-    unknowns(changes),
-    changedText(changes, diffLines),
-    resourceList(changes),
-    diffLines < Infinity ? CUT : "",
-  ].filter(Boolean);
-  return `${[
-    `## ${code(stack)}: ${verdict(plan, changes, events, broken)}`,
-    // All stacks of a pull request share a comment: their verdicts stand below each other.
-    `<details><summary>${summary(plan, changes)}</summary>`,
-    ...notes.map((note) => `> ${note}`),
-    ...parts,
-    "</details>",
-  ].join("\n\n")}\n`;
 }
 
 // ---- The head ---------------------------------------------------------------------------------------------------
@@ -207,13 +198,6 @@ function merged(events: readonly Event[]): Event[] {
   });
 }
 
-const MOST_HOSTS = 12;
-
-function hostList(hosts: readonly string[], format = code): string {
-  const more = hosts.length - MOST_HOSTS;
-  return `${hosts.slice(0, MOST_HOSTS).map(format).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-}
-
 // ---- Policies and messages ---------------------------------------------------------------------------------------
 
 function rules(broken: ReturnType<typeof violations>): string {
@@ -247,11 +231,7 @@ function problems({ diagnostics = [] }: Plan): string {
 const MOST_MESSAGE = 400;
 
 function problemLine({ severity, message, urn }: Diagnostic): string {
-  return `- ${severity === "error" ? "**error**" : code(severity)}${urn ? ` ${code(nameOf(urn))}` : ""}: ${code(short(message.trim()))}`;
-}
-
-function short(text: string): string {
-  return text.length > MOST_MESSAGE ? `${text.slice(0, MOST_MESSAGE)}…` : text;
+  return `- ${severity === "error" ? "**error**" : code(severity)}${urn ? ` ${code(nameOf(urn))}` : ""}: ${code(short(plainMessage(message), MOST_MESSAGE))}`;
 }
 
 function unknowns(changes: readonly Change[]): string {
@@ -269,83 +249,24 @@ function unknowns(changes: readonly Change[]): string {
 
 // ---- What changes, as texts -------------------------------------------------------------------------------------
 
-interface Group {
-  readonly component: string;
-  readonly what: string;
-  readonly label: string;
-  readonly diff: Diff;
-  /** Of the resources with the very same diff; the resource's own name for what is not on a host. */
-  readonly where: string[];
-  readonly created: boolean;
-}
-
-function groupsOf(changes: readonly Change[]): Group[] {
-  const groups = new Map<string, Group>();
-  for (const change of changes) {
-    for (const { label, diff } of change.texts) {
-      const created = change.op === "create";
-      const key = [change.component, change.what, label, created, ...diff.lines].join("\0");
-      const group = groups.get(key) ?? {
-        ...{ component: change.component, what: change.what, label, diff, created },
-        where: [],
-      };
-      group.where.push(change.host ?? change.name);
-      groups.set(key, group);
-    }
-  }
-  // What is changed says more than what is new.
-  return [...groups.values()].sort(
-    (a, b) => Number(a.created) - Number(b.created) || compare(a.component, b.component),
-  );
-}
-
-function changedText(changes: readonly Change[], diffLines: number): string {
+function otherTexts(changes: readonly Change[], groups: readonly Group[], lines: number): string {
   const components = [...new Set(changes.map(({ component }) => component))].sort();
-  const groups = groupsOf(changes);
   const parts = components.flatMap((component) => {
-    const own = groups.filter((group) => group.component === component);
+    const own = groups
+      .filter((group) => group.component === component)
+      // What is changed says more than what is new.
+      .sort((a, b) => Number(a.created) - Number(b.created));
     const secrets = secretLines(changes.filter((change) => change.component === component));
     if (own.length === 0 && secrets.length === 0) return [];
     return [
       [
         `#### ${code(component)}`,
         ...(secrets.length ? [secrets.join("\n")] : []),
-        ...own.map((group) => groupText(group, diffLines)),
+        ...own.map((group) => groupText(group, { lines })),
       ].join("\n\n"),
     ];
   });
-  return parts.length ? ["### What changes", ...parts].join("\n\n") : "";
-}
-
-function groupText({ created, diff, label, what, where }: Group, diffLines: number): string {
-  const size = `+${diff.added} −${diff.removed}`;
-  const hosts = hostList(where, String);
-  const head = `${label} (${created ? "new, " : ""}${what}; ${size}) on ${hosts}`;
-  if (diffLines === 0) return `- ${code(head)}`;
-  // A wide line counts as several.
-  const { shown, hidden } = cut(diff.lines, diffLines);
-  return [
-    `<details${created ? "" : " open"}><summary>${html(head)}</summary>`,
-    fenced([...shown, ...(hidden ? [`… ${hidden} more lines`] : [])], "diff"),
-    "</details>",
-  ].join("\n\n");
-}
-
-const WIDTH = 200;
-
-function cut(lines: readonly string[], most: number): { shown: string[]; hidden: number } {
-  const shown: string[] = [];
-  let used = 0;
-  for (const line of lines) {
-    const space = most - used;
-    if (space <= 0) break;
-    const room = space * WIDTH;
-    shown.push(
-      line.length > room ? `${line.slice(0, room)}… (${line.length - room} more characters)` : line,
-    );
-    used += Math.max(1, Math.ceil(line.length / WIDTH));
-  }
-  return { shown, hidden: lines.length - shown.length };
+  return parts.length ? ["### Other changes", ...parts].join("\n\n") : "";
 }
 
 /** By version, never by value. */
@@ -378,8 +299,9 @@ function versions({ from, to }: SecretChange): string {
 function resourceList(changes: readonly Change[]): string {
   if (changes.length === 0) return "";
   const rows = new Map<string, { op: string; name: string; hosts: string[] }>();
-  for (const { component, host, name, op, what } of changes) {
-    const key = host === undefined ? name : component === what ? what : `${component}-${what}`;
+  for (const { component, host, isSite, name, op, type, what } of changes) {
+    const full = isSite || isProvider(type) ? `${name} (${shortType(type)})` : name;
+    const key = host === undefined ? full : component === what ? what : `${component}-${what}`;
     const row = rows.get(`${op}\0${key}`) ?? { op, name: key, hosts: [] };
     if (host !== undefined) row.hosts.push(host);
     rows.set(`${op}\0${key}`, row);

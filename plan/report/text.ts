@@ -18,6 +18,9 @@ export function unifiedDiff(before: string, after: string): Diff | undefined {
   return remember(ofBefore, after, () => diffOf(before, after));
 }
 
+/** Of an INI file. */
+export const SECTION = /^\[[\w .:-]+\]$/;
+
 const diffs = new Map<string, Map<string, Diff>>();
 
 function diffOf(before: string, after: string): Diff {
@@ -25,8 +28,16 @@ function diffOf(before: string, after: string): Diff {
   const lines = createTwoFilesPatch("", "", before, after, "", "", options)
     .replace(/\n$/, "")
     .split("\n");
+  // As git names a function: three lines of context seldom reach the section of an option.
+  const old = before.split("\n");
+  const withSection = (line: string): string => {
+    const start = /^@@ -(\d+)/.exec(line)?.[1];
+    if (start === undefined) return line;
+    const section = old.findLast((each, i) => i < Number(start) - 1 && SECTION.test(each));
+    return section === undefined ? line : `${line} ${section}`;
+  };
   return {
-    lines,
+    lines: lines.map(withSection),
     added: lines.filter((line) => line.startsWith("+")).length,
     removed: lines.filter((line) => line.startsWith("-")).length,
   };
@@ -74,4 +85,23 @@ export function fenced(lines: readonly string[], language: string): string {
   );
   const fence = "`".repeat(longest + 1);
   return [`${fence}${language}`, ...text, fence].join("\n");
+}
+
+/** @param rows Their cells are Markdown already. */
+export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [head, head.map(() => "---"), ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
+}
+
+export function short(text: string, most: number): string {
+  return text.length > most ? `${text.slice(0, most)}…` : text;
+}
+
+/** As Pulumi's own display has it: `openstack:identity:Project`. */
+export const shortType = (type: string): string => type.replace(/\/\w+:/, ":");
+
+const MOST_HOSTS = 12;
+
+export function hostList(hosts: readonly string[], format = code): string {
+  const more = hosts.length - MOST_HOSTS;
+  return `${hosts.slice(0, MOST_HOSTS).map(format).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

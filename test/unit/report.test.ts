@@ -6,17 +6,20 @@ import { violations } from "../../components/guards/rules";
 import { sortedJson } from "../../components/core/document";
 import { BUILT_IN } from "../../components/services";
 import { explain } from "../../plan/explain";
-import { type Plan, type PlanStep } from "../../plan/plan";
+import { type Plan, type PlanStep, UNKNOWN } from "../../plan/plan";
 import { between, writeReport } from "../../cli/operations/report";
 import { changesOf } from "../../plan/report/changes";
 import { eventsOf, isFor } from "../../plan/report/events";
 import { LEAST_LIMIT, report } from "../../plan/report/markdown";
 import { withoutSecrets } from "../../cli/project/room";
 import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
-import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
+import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
 import { development, five } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { temporaryFolder } from "./support/runner";
+import { changedOptions } from "../../plan/report/options";
+import { CLOUD } from "../../components/core/state";
+import { configurationOf } from "../../components/config";
 
 // The report of a preview by itself: texts, order, limits. What it says of real plans is in test/commands/report.test.ts.
 
@@ -26,7 +29,7 @@ const STACK = { catalogue: BUILT_IN, stack: "dev" };
 interface Wanted {
   readonly service?: string;
   readonly stage?: string;
-  readonly files?: Record<string, { content: string }>;
+  readonly files?: Record<string, { content: string; validate?: string[] }>;
   readonly params?: Record<string, unknown>;
   readonly secrets?: Record<string, number>;
 }
@@ -112,6 +115,139 @@ test("equal diffs of several hosts are one; another one is another", (t) => {
   t.is(text.match(/^\+fall 3$/gm)?.length, 1);
   t.is(text.match(/^\+fall 4$/gm)?.length, 1);
   t.regex(text, /on ctl1, ctl2<\/summary>/);
+});
+
+test("hosts share a diff although the lines around it differ, but not in another section", (t) => {
+  const conf = (ip: string, a = "", b = ""): Wanted => ({
+    files: {
+      "/etc/nova/nova.conf": {
+        content: `[a]\n1\n2\n3\nmy_ip = ${ip}\n${a}\n[b]\n${b}`,
+        ...(a && { validate: ["oslo-config-validator", "--namespace", "oslo.log"] }),
+      },
+    },
+  });
+  const steps = [
+    update("ctl1", conf("1"), conf("1", "x = 1\n")),
+    update("cmp1", conf("2"), { ...conf("2", "x = 1\n"), service: "nova-compute" }),
+    update("ctl2", conf("3"), conf("3", "", "x = 1\n")),
+  ];
+  const text = report({ steps }, STACK);
+  t.is(text.match(/^\+x = 1$/gm)?.length, 2);
+  t.regex(
+    text,
+    /on ctl1, cmp1\. The unchanged lines are those of ctl1<.*\n\n```diff\n@@ .* @@ \[a\]\n/,
+  );
+  t.notRegex(text, /--namespace/);
+});
+
+function configured(before: Options, after: Options): PlanStep {
+  const urn = `urn:pulumi:dev::openstack-ha::${CLOUD}::cloud`;
+  const [oldState, newState] = [before, after].map((options) => ({
+    urn,
+    type: CLOUD,
+    outputs: { configuration: configurationOf(parsedCloud(options, "dev")) },
+  }));
+  return { op: "same", urn, oldState: oldState!, newState: newState! };
+}
+
+test("the changed options come first, and a host is named and not counted", (t) => {
+  const before = readStackFile("Pulumi.five.yaml");
+  const after = structuredClone(before);
+  set(after, "haproxy.fall", 3);
+  set(after, "hosts[3].failureDomain", "rack9");
+  set(after, "hosts[4].id", 29);
+  for (const i of [0, 1]) set(after, `hosts[${i}].rebuild`, 2);
+  (after.hosts as object[]).unshift({
+    name: "cmp9",
+    roles: ["compute"],
+    id: 9,
+    failureDomain: "rack1",
+  });
+  const plan = { steps: [configured(before, after), update("ctl1", file("a\n"), file("b\n"))] };
+  t.deepEqual(
+    changedOptions(plan)
+      .map(({ path: each }) => each.join("."))
+      .sort(),
+    [
+      "haproxy.fall",
+      "hosts.cmp1.failureDomain",
+      "hosts.cmp2.bmc.address",
+      "hosts.cmp2.id",
+      "hosts.cmp2.ssh.address",
+      "hosts.cmp9",
+      "hosts.ctl1.rebuild",
+      "hosts.ctl2.rebuild",
+    ],
+  );
+  const text = report(plan, STACK);
+  t.regex(text, /^\| `haproxy.fall` \| `2` \| `3` \|$/m);
+  t.regex(text, /^\| `rebuild` of `ctl1`, `ctl2` \| `1` \| `2` \|$/m);
+  t.deepEqual(text.match(/^### .*/gm)?.slice(0, 2), ["### Changed options", "### Changed lines"]);
+  t.deepEqual(changedOptions({ steps: [configured(before, before)] }), []);
+});
+
+test("the operator's own lines stay, however much else changes", (t) => {
+  const before = readStackFile("Pulumi.five.yaml");
+  const after = { ...before, config: { "nova.conf": { DEFAULT: { mine: "yes" } } } };
+  const others = Array.from({ length: 300 }, (_, i) =>
+    update(
+      `host${i}`,
+      { params: { a: "old" }, ...file(`old ${i}\n`) },
+      { params: { a: `${i}\n`.repeat(99) }, ...file(`new ${i}\n`) },
+    ),
+  );
+  const own = update(
+    "zz",
+    file("[DEFAULT]\n", "/etc/nova/nova.conf"),
+    file(`[DEFAULT]\n${"a = 1\n".repeat(150)}mine = yes\n`, "/etc/nova/nova.conf"),
+  );
+  for (const limit of [LEAST_LIMIT, 60_000]) {
+    const text = report(
+      { steps: [configured(before, after), ...others, own] },
+      { ...STACK, limit },
+    );
+    t.true(Buffer.byteLength(text) <= limit);
+    t.regex(text, /`config\["nova.conf"\].DEFAULT.mine` \| not set \| `yes`[^]*\n\+mine = yes\n/);
+    t.is(/No room for \d+ more diffs/.test(text), limit === LEAST_LIMIT);
+    t.regex(text, /Cut to fit/);
+  }
+});
+
+test("a site's resources are rows with type, name and values", (t) => {
+  const site = (type: string, inputs: Options) => ({
+    urn: `urn:pulumi:dev::site::${type}::shop`,
+    type,
+    inputs,
+    propertyDependencies: { projectId: ["urn:pulumi:dev::site::a:b:C::shop"] },
+  });
+  const step = (op: string, type: string, before?: Options, after?: Options): PlanStep => ({
+    op,
+    urn: site(type, {}).urn,
+    ...(before && { oldState: site(type, before) }),
+    ...(after && { newState: site(type, after) }),
+  });
+  const steps = [
+    step("create", "openstack:compute/quotaSetV2:QuotaSetV2", undefined, {
+      __defaults: [],
+      cores: 8,
+      projectId: UNKNOWN,
+    }),
+    step(
+      "update",
+      "openstack:compute/instance:Instance",
+      { name: "a", key: "k", userData: "a\nb\n" },
+      { name: "b|@c", key: "k", userData: "a\nc\n" },
+    ),
+    step("delete", "openstack:identity/user:User", { password: "[secret]" }),
+    step("create", "pulumi:providers:openstack", undefined, { authUrl: "https://keystone" }),
+  ];
+  const text = report({ steps }, STACK);
+  t.deepEqual(text.match(/^\|.*`openstack:.*/gm), [
+    "| update | `openstack:compute:Instance` | `shop` | `name`: `a` → `b\\|@c`, `userData`: see its diff |",
+    "| create | `openstack:compute:QuotaSetV2` | `shop` | `cores`: `8`, `projectId`: from `shop` |",
+    "| **`delete`** | `openstack:identity:User` | `shop` | `password`: `[secret]` |",
+  ]);
+  t.deepEqual(text.match(/```diff\n[^`]*/g), ["```diff\n@@ -1,2 +1,2 @@\n a\n-b\n+c\n"]);
 });
 
 test("a start step takes up what has changed of its files, and nothing else", (t) => {
