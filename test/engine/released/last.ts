@@ -1,7 +1,7 @@
 import { changes, losses, otherUrns, type Previewed } from "./judge";
 
 /** This code has to preview the states of this release with the same URNs, and with no change but those of `EXPECTED` and `fixedSteps`. */
-export const LAST_RELEASE = "a54220de";
+export const LAST_RELEASE = "d0b33afd";
 
 /** Lines of `changes` that restart nothing, each with the reason. A new release empties the list. */
 const EXPECTED: readonly RegExp[] = [
