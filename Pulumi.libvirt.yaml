@@ -28,3 +28,5 @@ config:
   openstack-ha:timeFactor: 20
   openstack-ha:corosync: {token: 5000}
   openstack-ha:haproxy: {maxconn: 4000}
+  # A trial, without TLS, backups and alerts.
+  openstack-ha:safeDefaults: false

@@ -18,6 +18,8 @@
 config:
   openstack-ha:region: RegionOne
   openstack-ha:backend: inventory
+  # Who reaches SSH and the internal APIs.
+  openstack-ha:firewall: {operators: [10.20.8.0/24]}
 
   # All four are VLANs of one bond of two ports here; each host has its address on them already (see `nics` below). The
   # management controllers have a network of their own, 10.20.9.0/24, which the controllers reach by a router.
@@ -184,8 +186,9 @@ config:
       - {name: m1.medium, vcpus: 2, ramMiB: 4096, diskGiB: 40}
       - {name: m1.large, vcpus: 4, ramMiB: 8192, diskGiB: 80}
     quotas: {instances: 100, cores: 400, ramMiB: 819200, volumes: 200, gigabytes: 4000, floatingips: 50}
-  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
-  openstack-ha:monitoring: {enabled: true}
+  # A new cloud needs a place for backups (docs/backup.md) and a receiver of alerts (docs/monitoring.md), or the word none for each.
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}
 
   # TLS between the hosts, and least privilege (docs/security.md).
   openstack-ha:security: {tls: required}

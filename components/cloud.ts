@@ -29,8 +29,9 @@ import {
   hasEngine,
   whenInterrupted,
 } from "./core/runtime";
-import { CLOUD, type State } from "./core/state";
+import { CLOUD, type Inputs, type State } from "./core/state";
 import { Guards } from "./guards";
+import { type PlannedInputs, plannedKey } from "./guards/changes/data";
 import { withoutSkippedUpdate } from "./guards/due-updates";
 import { checkFirstValues, firstValues, recordedValues } from "./guards/first-values";
 import { refuseRsaKeys } from "./guards/host-keys";
@@ -81,11 +82,16 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     const gate = new Promise<void>((resolve) => (open = resolve));
     // Another name or parent must not make it another cloud.
     const aliases = state.resources.filter(({ type }) => type === CLOUD).map(({ urn }) => urn);
+    const resources = new Map<string, Inputs>();
     super(
       CLOUD,
       name,
       {},
-      pulumi.mergeOptions(opts, { aliases, dependsOn: gate.then<pulumi.Resource[]>(() => []) }),
+      pulumi.mergeOptions(opts, {
+        aliases,
+        dependsOn: gate.then<pulumi.Resource[]>(() => []),
+        transformations: [noteIn(resources)],
+      }),
     );
 
     // Until version 0.4, these components were directly below the stack.
@@ -128,7 +134,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     });
 
     open(
-      this.#guard(guards, journal, planned).catch((error: unknown) => {
+      this.#guard(guards, journal, planned, resources).catch((error: unknown) => {
         throw forOperator(error);
       }),
     );
@@ -175,9 +181,17 @@ export class OpenStackCloud extends pulumi.ComponentResource {
   }
 
   /** Ends when the steps may begin. */
-  async #guard(guards: Guards | undefined, journal: Journal, planned: CloudOutputs): Promise<void> {
+  async #guard(
+    guards: Guards | undefined,
+    journal: Journal,
+    planned: CloudOutputs,
+    resources: PlannedInputs,
+  ): Promise<void> {
     const { commands, content, steps, texts } = this.#deployed;
-    guards?.checkPlan(steps.map(({ document }) => document));
+    guards?.checkPlan(
+      steps.map(({ document }) => document),
+      resources,
+    );
     if (!guards || pulumi.runtime.isDryRun()) return;
     whenInterrupted(interrupted("pulumi up"));
     const values = await new Promise<pulumi.Unwrap<CloudOutputs>>((resolve) =>
@@ -195,6 +209,15 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       ])
       .apply(() => guards.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
   }
+}
+
+/** Changes no resource, and notes those of its inputs that are known before anything is created. */
+function noteIn(resources: Map<string, Inputs>): pulumi.ResourceTransformation {
+  return ({ name, props, type }) => {
+    const known = Object.entries(props).filter(([, value]) => !pulumi.Output.isInstance(value));
+    resources.set(plannedKey(type, name), Object.fromEntries(known));
+    return undefined;
+  };
 }
 
 function refusing<T>(work: () => T): T {

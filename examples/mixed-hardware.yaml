@@ -42,3 +42,5 @@ config:
       roles: [compute, storage]
       ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAICj1jw6X6uswOK5jY9M57DHT2gVIn3mmUmfaYIxAq3Jd}
       disks: [/dev/disk/by-id/nvme-eui.0000000000220001]
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

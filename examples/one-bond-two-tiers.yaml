@@ -80,3 +80,5 @@ config:
       osds:
         - {disk: /dev/disk/by-id/nvme-eui.0000000000410001, class: nvme}
         - {disk: /dev/disk/by-id/wwn-0x0000000000410002, class: ssd}
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

@@ -44,3 +44,5 @@ config:
       roles: [compute]
       ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIF8S+CdxXGCjbfc1SZxNFDpKyix4vSp6mc+tM22uxedO}
       bmc: {address: 10.20.9.14}
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

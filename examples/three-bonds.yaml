@@ -3,6 +3,8 @@
 # Three bonds: two physical networks, a VLAN for the public APIs, and one for the replication of Ceph.
 config:
   openstack-ha:backend: inventory
+  # Who reaches SSH and the internal APIs.
+  openstack-ha:firewall: {operators: [10.20.8.0/24]}
   openstack-ha:networks:
     management: {cidr: 10.20.0.0/24, vlan: 110}
     api: {cidr: 192.0.2.0/24, vlan: 115, gateway: 192.0.2.1}
@@ -66,3 +68,5 @@ config:
       roles: [compute]
       ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIH/QBCv3Y9VxInYHgM7qnz3gqxpj6O3aOlFQslqDE3Tu}
       bmc: {address: 10.20.9.22}
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

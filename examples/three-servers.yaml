@@ -33,8 +33,9 @@ config:
   openstack-ha:neutron: {nameservers: [203.0.113.2]}
   # An example without a key. Replace it: docs/bare-metal.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
-  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
-  openstack-ha:monitoring: {enabled: true}
+  # A new cloud needs a place for backups (docs/backup.md) and a receiver of alerts (docs/monitoring.md), or the word none for each.
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}
   openstack-ha:time: {enabled: true}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

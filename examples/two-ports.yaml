@@ -4,6 +4,8 @@
 # floating IPs. Users come from LDAP: set the secret ldap-bind.
 config:
   openstack-ha:backend: inventory
+  # Who reaches SSH and the internal APIs.
+  openstack-ha:firewall: {operators: [10.20.8.0/24]}
   openstack-ha:networks:
     management: {cidr: 10.20.0.0/24}
     external: {cidr: 203.0.113.0/24, gateway: 203.0.113.1}
@@ -37,3 +39,5 @@ config:
       ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDtbscbnt22rqK/YlRbiQUCmf8a+K6BxzDuX0bLgjCON}
       bmc: {address: 10.20.9.13}
       disks: [/dev/disk/by-id/nvme-eui.0000000000130001]
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

@@ -3,6 +3,8 @@
 # One controller and one compute host, with VLANs on one port. Volumes are in LVM on the controller.
 config:
   openstack-ha:backend: inventory
+  # Who reaches SSH and the internal APIs.
+  openstack-ha:firewall: {operators: [10.20.8.0/24]}
   openstack-ha:highAvailability: false
   openstack-ha:networks:
     management: {cidr: 10.20.0.0/24, vlan: 110}
@@ -42,3 +44,5 @@ config:
       id: 21
       roles: [compute]
       ssh: {hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDy3qibQA9HG7O+QNIJPjiseqqXqp745HPNmCYuqZZYH}
+  openstack-ha:backup: {repository: "sftp:backup@vault.example.org:/srv/cloud", hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDpap0nhKHPa/Z8ajA1W/rHAQQG7NQdpE/DOw0n1Pw6w}
+  openstack-ha:monitoring: {enabled: true, receivers: [{name: ops, type: email, to: [ops@example.org], from: cloud@example.org, server: mail.example.org}]}

@@ -1,7 +1,7 @@
 import { PolicyPack, type PolicyResource } from "@pulumi/policy";
 import type { Judged } from "../components/core/rule";
 import { documentOf } from "../plan/plan";
-import { lacking, RULES, violations } from "../components/guards/rules";
+import { judged, lacking, RULES, violations } from "../components/guards/rules";
 import { CLOUD, withoutBundles } from "../components/core/state";
 import { RUNNER, withoutSudo } from "../components/core/document";
 import { SHARED } from "../components/core/shared";
@@ -16,12 +16,12 @@ new PolicyPack("openstack-ha", {
     enforcementLevel: rule.severity,
     remediationSteps: rule.fix,
     validateStack: ({ resources }, report) => {
-      for (const { message } of violations(judged(resources), [rule])) report(message);
+      for (const { message } of violations(ofPlan(resources), [rule])) report(message);
     },
   })),
 });
 
-function judged(resources: readonly PolicyResource[]): Judged {
+function ofPlan(resources: readonly PolicyResource[]): Judged {
   const cloud = resources.find(({ type }) => type === CLOUD)?.props.configuration as
     Cloud | undefined;
   if (!cloud) throw lacking("the cloud's configuration");
@@ -33,10 +33,6 @@ function judged(resources: readonly PolicyResource[]): Judged {
       urn,
       inputs: { create: props.create as unknown, stdin: props.stdin as unknown },
     }));
-  return {
-    lab: cloud.backend === "lab",
-    hosts: cloud.hosts,
-    documents: withoutBundles(states).flatMap((each) => documentOf(each) ?? []),
-    ownPassphrase: hasOwnPassphrase(cloud.stack),
-  };
+  const documents = withoutBundles(states).flatMap((each) => documentOf(each) ?? []);
+  return judged(cloud, documents, hasOwnPassphrase(cloud.stack));
 }

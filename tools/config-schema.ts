@@ -1,5 +1,7 @@
 import { setSecret, setSeed } from "../components/config/errors";
 import { acceptedSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
+import { MAY_BE_NONE } from "../components/config/safe-defaults";
+import { valueAt, withValue } from "../components/config/tree";
 import { BUILT_IN } from "../components/services";
 
 /** config.schema.json, the schema of a stack file (`Pulumi.<stack>.yaml`). Editors read it by the first line of that file. */
@@ -12,8 +14,15 @@ const secure: JsonSchema = {
   additionalProperties: false,
 };
 
+function orNone(schema: JsonSchema, option: string): JsonSchema {
+  const path = option.split(".").flatMap((name) => ["properties", name]);
+  const own = valueAt(schema, path) as JsonSchema;
+  // The other keywords apply only to a map or a list.
+  return withValue(schema, path, { ...own, type: [own.type, "string"], pattern: "^none$" });
+}
+
 export function stackFileSchema(project: string): string {
-  const { properties = {}, required = [] } = acceptedSchema(BUILT_IN);
+  const { properties = {}, required = [] } = MAY_BE_NONE.reduce(orNone, acceptedSchema(BUILT_IN));
   const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
   const names = { project, stack: "STACK" };
   const privateKey = (name: string, option?: JsonSchema): JsonSchema => ({

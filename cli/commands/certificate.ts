@@ -6,10 +6,10 @@ import * as path from "node:path";
 import type { Cloud, StackSecrets } from "../../components/config";
 import { certificatesOf, isTrusted } from "../../components/config/tls";
 import { authority } from "../../components/secrets/derive";
-import { certificatesEnd } from "../../components/secrets/versions";
 import { offersTls } from "../../components/core/tls-stages";
 import { orderCertificate } from "../operations/acme";
-import { isDue, renewedUntil } from "../operations/renewal";
+import { LAST_MONTH } from "../../components/config/security";
+import { isDue } from "../operations/renewal";
 import { forThisStack } from "../program";
 import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
 import { certificateKey, plainAuthorities } from "../../components/guards/certificate";
@@ -89,13 +89,9 @@ const endsSoon = ({ validFrom, validTo }: X509Certificate): boolean =>
 async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promise<void> {
   const { security, stack, tls } = cloud;
   const done: string[] = [];
-  if (
-    offersTls(cloud) &&
-    (force || isDue(certificatesEnd(cloud))) &&
-    security.certificatesUntil !== renewedUntil()
-  ) {
-    writeOption(stack, ["security", "certificatesUntil"], renewedUntil());
-    done.push(`The hosts' certificates last until ${renewedUntil()}.`);
+  if (offersTls(cloud) && security.certificatesUntil !== LAST_MONTH) {
+    writeOption(stack, ["security", "certificatesUntil"], LAST_MONTH);
+    done.push(`The hosts' certificates last until ${LAST_MONTH}.`);
   }
   if (tls?.acme) {
     const present = new X509Certificate(tls.certificate);

@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { ConfigError, configurationOf, isSecretOption } from "../../components/config";
 import { formatPath } from "../../components/config/errors";
 import { setOption, unsetOption } from "../operations/config/change";
-import { checkedFiles } from "../operations/config/check";
+import { checkedFiles, verdictOf } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
 import { FOUND_PROBLEM } from "../program";
 import { enter } from "../project/environment";
@@ -59,15 +59,21 @@ function check(stack: string, { json }: Options): number {
     else console.error(`error: ${result.message}`);
     return FOUND_PROBLEM;
   }
-  const { cloud, warnings } = result;
-  const configuration = configurationOf(cloud);
+  const { errors, warnings: advice } = verdictOf(result.cloud);
+  const warnings = [...result.warnings, ...advice];
+  const configuration = configurationOf(result.cloud);
   if (json) {
-    console.log(JSON.stringify({ errors: [], warnings, configuration }, null, 2));
+    console.log(JSON.stringify({ errors, warnings, configuration }, null, 2));
   } else {
-    process.stdout.write(stringify(configuration, { aliasDuplicateObjects: false, lineWidth: 0 }));
+    // A thousand lines of defaults would hide the errors.
+    if (errors.length === 0)
+      process.stdout.write(
+        stringify(configuration, { aliasDuplicateObjects: false, lineWidth: 0 }),
+      );
     for (const line of warnings) console.error(`warning: ${line}`);
+    if (errors.length > 0) console.error(["error: up refuses this stack:", ...errors].join("\n"));
   }
-  return 0;
+  return errors.length > 0 ? FOUND_PROBLEM : 0;
 }
 
 function get(stack: string, { json }: Options, key?: string): Promise<number> {

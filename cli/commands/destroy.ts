@@ -9,7 +9,7 @@ import { collect, execute } from "../../components/util/process";
 import { Progress } from "../progress";
 import { cloudFolder, scriptPath } from "../../components/util/paths";
 import { PARALLEL, pulumi } from "../../components/core/pulumi";
-import { isOfCloud, nameOf } from "../../components/core/state";
+import { deployedBackend, isOfCloud, nameOf } from "../../components/core/state";
 import { labOwner } from "../../components/hosts/lab-owner";
 import { MEMBER } from "../../components/hosts/members";
 import { projectName } from "../project/name";
@@ -26,8 +26,10 @@ export async function run(
   flags: readonly string[] = [],
 ): Promise<number> {
   const { known, pending, resources } = await openStack(name);
-  // Works even if other options have mistakes.
-  const backend = (stackFile(name)["openstack-ha:backend"] ?? "lab") as Cloud["backend"];
+  // The state decides: with a lost line, real servers would count as a lab, which asks no question.
+  const backend =
+    deployedBackend(resources) ??
+    ((stackFile(name)["openstack-ha:backend"] ?? "lab") as Cloud["backend"]);
   announce({ backend, hosts: known, stack: name });
   const beside = resources.filter(
     (each) => each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each),

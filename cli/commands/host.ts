@@ -56,7 +56,7 @@ export async function run(stack: string, options: Options, ...args: Arguments): 
     case "replace":
       return replace(stack, host, options);
     case "replace-disk":
-      return edit(stack, host, [diskReplacement(host, args[2], args[3])]);
+      return edit(stack, host, diskReplacement(host, args[2], args[3]));
     case "retire":
       return edit(stack, host, [["retired", retiredRoles(host, args[2])]]);
   }

@@ -117,7 +117,7 @@ function gitignore(): string {
 }
 
 function nextSteps(
-  { backend, keystoneOnly, stack }: Site,
+  { backend, stack }: Site,
   fullName: string,
   hasPassphrase: boolean,
   found: { readonly bmcPassword?: string } | undefined,
@@ -144,7 +144,7 @@ function nextSteps(
           "  ./cloud precheck",
         ]
       : []),
-    ...(isFound || (backend === "libvirt" && !keystoneOnly)
+    ...(isFound || backend === "libvirt"
       ? [`  ./cloud certificate self-sign tls/${stack}.pem    # and the commands that it prints`]
       : []),
     '  eval "$(./cloud env)"',

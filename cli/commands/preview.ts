@@ -1,5 +1,6 @@
 import { writeReport } from "../operations/report";
 import { plural } from "../../components/util/text";
+import { FOUND_PROBLEM } from "../program";
 import { announce } from "../terminal";
 import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";
@@ -30,8 +31,7 @@ export async function run(
         "a report takes no flags for pulumi. Fix: leave them out, or save a plan for --plan",
       );
     if (reported.base === undefined && reported.plan === undefined) await open(name);
-    await writeReport(name, reported);
-    return 0;
+    return (await writeReport(name, reported)) ? FOUND_PROBLEM : 0;
   }
   const cloud = stackCloud(name);
   await open(name);

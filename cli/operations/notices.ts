@@ -6,6 +6,9 @@ import { taskDocument } from "../../components/core/jobs";
 import { grouped, some } from "../../components/util/text";
 import { unverifiedLine } from "../../components/guards/bmc-trust";
 import type { Health } from "../../components/guards/health";
+import { lacksAlerts, lacksBackups } from "../../components/guards/rules";
+import { valueAt } from "../../components/config/tree";
+import { stackSource } from "../project/stack";
 import { shortened } from "../../components/guards/health-table";
 
 /** What `status` begins with. None of it is a failed check: a full disk or a user's stuck request must not hold up an `up`. */
@@ -21,7 +24,7 @@ export interface Notice {
 
 /** Whether `status` fails for it. */
 export const isUrgent = ({ topic }: Pick<Notice, "topic">): boolean =>
-  ["backup", "bmc-unverified", "closed", "expiry", "exposed"].includes(topic);
+  ["backup", "bmc-unverified", "closed", "expiry", "exposed", "setup"].includes(topic);
 
 /** Lines of one topic, so that none hides another. */
 const MOST_LINES = 8;
@@ -70,12 +73,17 @@ async function hostNotices(
   }
 }
 
-function stackNotices({ backend, backup, hosts, monitoring }: Cloud): Notice[] {
+function stackNotices(cloud: Cloud): Notice[] {
+  const { backend, hosts, security, stack } = cloud;
   const gaps = [
-    !backup && "the cloud has no backups. Fix: set backup.repository (docs/backup.md)",
-    monitoring.prometheus &&
-      monitoring.receivers.length === 0 &&
-      "no person gets alerts. Fix: set monitoring.receivers (docs/monitoring.md)",
+    lacksBackups(cloud) &&
+      "the cloud has no backups. Fix: set backup.repository (docs/backup.md), or backup to none",
+    lacksAlerts(cloud) &&
+      "no person gets alerts. Fix: add monitoring.receivers (docs/monitoring.md), or set it to none",
+    backend !== "lab" &&
+      security.tls === "off" &&
+      valueAt(stackSource(stack).raw, ["security", "tls"]) === undefined &&
+      "the hosts send tokens and SQL in clear text. Fix: move to TLS (docs/security.md), or set security.tls to off",
   ];
   const unverified = unverifiedLine(hosts);
   return [
@@ -85,7 +93,7 @@ function stackNotices({ backend, backup, hosts, monitoring }: Cloud): Notice[] {
       .map(({ name, state }) =>
         attention("state", `${state}. Fix: ./cloud host activate NAME`, name),
       ),
-    ...gaps.flatMap((text) => (text && backend !== "lab" ? attention("setup", text) : [])),
+    ...gaps.flatMap((text) => (text ? attention("setup", text) : [])),
   ];
 }
 

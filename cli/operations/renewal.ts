@@ -5,8 +5,6 @@ import { ENOUGH_DAYS } from "../../components/guards/rules";
 import { stackSource } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
 
-export { renewedUntil } from "../../components/config/security";
-
 /** Two weeks before the warnings begin, so that a weekly job comes first. One with a short life is due after half of it. */
 export function isDue(end: Date, start = new Date(0)): boolean {
   const half = (end.getTime() - start.getTime()) / 2;

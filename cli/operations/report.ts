@@ -1,25 +1,28 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { rulesOf, violations } from "../../components/guards/rules";
+import { type Cloud, configurationOf } from "../../components/config";
+import { isRefusal } from "../../components/guards/messages";
+import { judged, rulesOf, violations } from "../../components/guards/rules";
 import { BUILT_IN } from "../../components/services";
 import { unbundled } from "../../plan/bundles";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
-import { LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
+import { isRefused, LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
 import { readPlan } from "../project/plan-file";
 import { planned, withoutFolders } from "../project/room";
 import { stackCloud } from "../project/stack";
+import { newCloudRefusals, refusalsSince, secretRefusals } from "./verdict";
 import { ROOT } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
 import { withConfiguration } from "../../plan/report/options";
-import { configurationOf } from "../../components/config";
 
 /**
  * `./cloud preview --report`: what a change does, as Markdown for the comment of a pull request. With a base, it needs no state, secret
  * or host.
+ * @returns Whether `up` refuses the change.
  */
-export async function writeReport(stack: string, options: Options): Promise<void> {
+export async function writeReport(stack: string, options: Options): Promise<boolean> {
   const { limit, output } = options;
   try {
     if (limit !== undefined && limit < LEAST_LIMIT)
@@ -28,10 +31,13 @@ export async function writeReport(stack: string, options: Options): Promise<void
     const text = report(plan, { stack, limit, ...rest });
     if (output === undefined) process.stdout.write(text);
     else fs.writeFileSync(output, text);
+    return isRefused(plan, rest);
   } catch (error) {
     // For the comment, or a former report would stay there.
-    const reason = (error as Error).message.replaceAll(/^/gm, "    ");
-    if (output) fs.writeFileSync(output, `## \`${stack}\`: the preview failed\n\n${reason}\n`);
+    const { message } = error as Error;
+    const verdict = isRefusal(message) ? "`up` refuses this change" : "the preview failed";
+    const reason = message.replaceAll(/^/gm, "    ");
+    if (output) fs.writeFileSync(output, `## \`${stack}\`: ${verdict}\n\n${reason}\n`);
     throw error;
   }
 }
@@ -43,10 +49,12 @@ interface Options {
   readonly output?: string;
 }
 
-type Planned = Pick<ReportOptions, "catalogue" | "notes" | "violations"> & { readonly plan: Plan };
+type Planned = Pick<ReportOptions, "catalogue" | "notes" | "refusals" | "violations"> & {
+  readonly plan: Plan;
+};
 
 async function planOf(stack: string, options: Options): Promise<Planned> {
-  const { notes, plan } = await chosenPlan(stack, options);
+  const { notes, plan, refusals } = await chosenPlan(stack, options);
   // The rules need the stack's file too.
   if (plan.steps.some(({ urn }) => !urn.startsWith(`urn:pulumi:${stack}::`)))
     return {
@@ -57,19 +65,20 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
       ],
     };
   const cloud = stackCloud(stack);
-  const { backend, catalogue, hosts } = cloud;
   const documents = unbundled(plan).steps.flatMap(({ newState }) => documentOf(newState) ?? []);
-  // A report is often made on another machine than the operator's, with another passphrase.
-  const rules = rulesOf(cloud).filter(({ name }) => name !== "passphrase-outside-the-lab");
-  const judged = { lab: backend === "lab", hosts, documents, ownPassphrase: false };
-  const configured = options.base ? plan : withConfiguration(plan, configurationOf(cloud));
-  return { plan: configured, catalogue, notes, violations: violations(judged, rules) };
+  return {
+    plan: options.base ? plan : withConfiguration(plan, configurationOf(cloud)),
+    catalogue: cloud.catalogue,
+    notes,
+    refusals: [...secretRefusals(cloud), ...(refusals?.(cloud) ?? [])],
+    violations: violations(judged(cloud, documents), rulesOf(cloud)),
+  };
 }
 
 async function chosenPlan(
   stack: string,
   { base, plan }: Options,
-): Promise<{ plan: Plan; notes: string[] }> {
+): Promise<{ plan: Plan; notes: string[]; refusals?: (cloud: Cloud) => string[] }> {
   if (plan === undefined) return base === undefined ? sinceLastUp(stack) : between(stack, base);
   if (base !== undefined)
     throw new Error("expected --plan or --base, got both. Fix: leave one out");
@@ -91,9 +100,15 @@ export async function between(stack: string, base: string) {
   needCheckout(base);
   const after = await planned(ROOT, stack);
   if (!fs.existsSync(path.join(base, `Pulumi.${stack}.yaml`)))
-    return { plan: after.plan, notes: ["The base has no such stack: all of it is new."] };
+    return {
+      plan: after.plan,
+      notes: ["The base has no such stack: all of it is new."],
+      refusals: newCloudRefusals,
+    };
+  const before = await planned(base, stack);
   return {
-    plan: compare(await planned(base, stack), after),
+    plan: compare(before, after),
+    refusals: (cloud: Cloud): string[] => refusalsSince(before, cloud, after),
     notes: [
       "Compared with a cloud deployed from the base of this change. The seed, passphrase and state of the real one were not used.",
       "Merging applies nothing: somebody has to run `./cloud up`.",

@@ -5,7 +5,6 @@ import type { Cloud } from "../../components/config";
 import { NAMESPACE, PACKAGE } from "../../components/util/paths";
 import { NEWEST_RELEASE } from "../../components/config/release";
 import { roles } from "../../components/config/schema";
-import { renewedUntil } from "../../components/config/security";
 import { isSlowMachine } from "../../components/config/slow-machine";
 
 /** The files of a site's new project. */
@@ -44,11 +43,16 @@ export function projectFiles(site: Site, found?: string): Record<string, string>
 }
 
 function stackFile({ backend, keystoneOnly, oneHost }: Site, found?: string): string {
-  const whole = found ?? read(STACK_FILES[backend]).replace(/^(#.*\n)+/, "");
-  const current = `${whole.replace(/^.*:(release|security):.*\n/gm, "")}\
+  // An example's receiver would look like a real one, and get nothing.
+  const example = (): string =>
+    read(STACK_FILES[backend])
+      .replace(/^(#.*\n)+/, "")
+      .replace(/^.*:(backup|monitoring):.*\n/gm, "");
+  const whole = found ?? example();
+  const current = `${whole.replace(/^.*:(release|safeDefaults|security):.*\n/gm, "")}\
   ${NAMESPACE}:release: "${NEWEST_RELEASE}"
-  ${NAMESPACE}:security: {tls: required, certificatesUntil: ${renewedUntil()}}
-${backend === "lab" ? `  ${NAMESPACE}:lab: {slowMachine: ${isSlowMachine()}}\n` : ""}`;
+  ${NAMESPACE}:security: {tls: required}
+${backend === "lab" ? `  ${NAMESPACE}:lab: {slowMachine: ${isSlowMachine()}}\n` : `  ${NAMESPACE}:safeDefaults: true\n`}`;
   const text = oneHost ? firstHostAlone(current) : current;
   return `# yaml-language-server: $schema=./node_modules/${NAMESPACE}/config.schema.json
 #

@@ -24,8 +24,8 @@ export function stackFirstValues(stack: string, options: Options): FirstValues {
 }
 
 /** Every cloud has a seed, and the commands that make one write these options too. So a file with a seed is of an older cloud. */
-export function valuesOfFile({ seed }: Options): FirstValues {
-  return seed === undefined ? newestValues() : {};
+export function valuesOfFile(options: Options): FirstValues {
+  return options.seed === undefined ? newestValues(options) : {};
 }
 
 function ofState(stack: string, options: Options): FirstValues {

@@ -119,6 +119,7 @@ export class Room {
       inputs: new Map(
         Object.entries(resourcePlans).map(([urn, { goal }]) => [urn, goal.inputDiff?.adds ?? {}]),
       ),
+      outputs: new Map(Object.entries(resourcePlans).map(([urn, { state }]) => [urn, state ?? {}])),
     };
   }
 

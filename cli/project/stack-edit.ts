@@ -103,7 +103,7 @@ function changed(given: Options, option: Path, value: unknown): Options {
 export function writeOption(
   stack: string,
   option: readonly string[],
-  value: string | boolean,
+  value: string | number | boolean,
 ): void {
   if (programArguments.has(stack)) {
     console.log(`Set ${option.join(".")} to ${JSON.stringify(value)} in your program.`);

@@ -18,6 +18,5 @@ config:
       - {name: local, uri: "qemu:///system"}
     # That of libvirt, which asks the machine's.
     nameservers: [10.85.3.1]
-  # Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).
-  openstack-ha:monitoring: {enabled: true}
+  # A new cloud needs a place for backups (docs/backup.md) and a receiver of alerts (docs/monitoring.md), or the word none for each.
   openstack-ha:time: {enabled: true}

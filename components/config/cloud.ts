@@ -148,6 +148,8 @@ export interface Cloud extends Configuration {
 export interface Configuration extends DeepReadonly<PlainOptions> {
   readonly project: string;
   readonly stack: string;
+  /** The options for which the stack says `none`. */
+  readonly none?: readonly string[];
   /** Deprecated options that the stack sets. */
   readonly former: Former;
   readonly layout: Layout;
@@ -217,5 +219,11 @@ export interface StackSecrets {
 
 /** The options of docs/options.md, as arguments. Secrets stay in the stack file, where Pulumi encrypts them. */
 export type CloudOptions = DeepReadonly<
-  Omit<z.input<ConfigSchema>, (typeof secretOptions)[number]>
+  Omit<Written, (typeof secretOptions)[number] | "backup" | "monitoring"> & {
+    backup?: Written["backup"] | "none";
+    monitoring?: Omit<Monitoring, "receivers"> & { receivers?: Monitoring["receivers"] | "none" };
+  }
 >;
+
+type Written = z.input<ConfigSchema>;
+type Monitoring = NonNullable<Written["monitoring"]>;

@@ -1,6 +1,5 @@
 import type { Cloud } from "./cloud";
 import { NEWEST_RELEASE } from "./release";
-import { renewedUntil } from "./security";
 import { isSlowMachine } from "./slow-machine";
 import { type Options, valueAt } from "./tree";
 
@@ -10,33 +9,41 @@ import { type Options, valueAt } from "./tree";
  */
 
 /** By the option's path. */
-export type FirstValues = Readonly<Record<string, string | boolean>>;
+export type FirstValues = Readonly<Record<string, string | number | boolean>>;
 
 const SLOW = "lab.slowMachine";
 
 const isLab = ({ backend = "lab" }: Options): boolean => backend === "lab";
 
+/** What a cloud gets that is older than the record: nobody has asked it to purge anything. */
+export const OLDEST_VALUES: FirstValues = { "housekeeping.keepDeletedDays": 36500 };
+
 /** What is the same on every machine. */
-export function newestValues(): FirstValues {
+export function newestValues(options: Options = {}): FirstValues {
   return {
     release: NEWEST_RELEASE,
     "security.tls": "required",
-    "security.certificatesUntil": renewedUntil(),
+    ...(!isLab(options) && { safeDefaults: true }),
   };
 }
 
 /** What a new cloud with these options gets. */
 export function newCloudValues(options: Options): FirstValues {
-  return { ...newestValues(), ...(isLab(options) && { [SLOW]: isSlowMachine() }) };
+  return { ...newestValues(options), ...(isLab(options) && { [SLOW]: isSlowMachine() }) };
 }
 
 /** What the state records of a new cloud. */
-export function firstValuesIn({ backend, lab, release, security }: Cloud): FirstValues {
+export function firstValuesIn({
+  backend,
+  lab,
+  release,
+  safeDefaults,
+  security,
+}: Cloud): FirstValues {
   return {
     release,
     "security.tls": security.tls,
-    "security.certificatesUntil": security.certificatesUntil,
-    ...(backend === "lab" && { [SLOW]: lab.slowMachine }),
+    ...(backend === "lab" ? { [SLOW]: lab.slowMachine } : { safeDefaults }),
   };
 }
 
@@ -49,6 +56,6 @@ export function leftOut(values: FirstValues, options: Options): FirstValues {
 
 /** Whether the options set all of them, so that the state has no say. */
 export function setsAll(options: Options): boolean {
-  const all = { ...newestValues(), ...(isLab(options) && { [SLOW]: false }) };
+  const all = { ...newestValues(options), ...(isLab(options) && { [SLOW]: false }) };
   return Object.keys(leftOut(all, options)).length === 0;
 }

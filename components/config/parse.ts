@@ -10,7 +10,7 @@ import type {
   NetworkName,
   TlsOptions,
 } from "./cloud";
-import { ConfigError, lineOf } from "./errors";
+import { ConfigError, lineOf, type Mistake } from "./errors";
 import { explain } from "./explain";
 import { withLabDefaults } from "./lab-defaults";
 import { libvirtOptions } from "./libvirt";
@@ -30,7 +30,8 @@ import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
 import type { Source } from "./source";
 import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
-import { isMap, valueAt, withDefaults } from "./tree";
+import { splitNone, withSafeDefaults } from "./safe-defaults";
+import { isMap, type Options, valueAt, withDefaults } from "./tree";
 import { shortName } from "./hosts";
 import { LIMITS } from "./limits";
 import { withFewerCopies } from "./availability";
@@ -90,13 +91,17 @@ export function resolveSource(
       file,
     );
   }
-  const { current, former, issues } = splitFormer(withDefaults(given, firstValues));
+  const { options, none } = splitNone(given);
+  const { current, former, issues } = splitFormer(
+    withSafeDefaults(withDefaults(options, firstValues)),
+  );
   const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
   const result = configSchema(catalogue).safeParse(raw, { reportInput: true });
   issues.unshift(...(result.error?.issues ?? []));
   const rules = checkSemantics({ ...soundParts(catalogue, raw), catalogue, former, texts });
   const mistakes = [
     ...earlier,
+    ...lostBackend(given),
     ...(issues.length > 0 ? explain(issues, acceptedSchema(catalogue)) : []),
     ...rules.mistakes,
   ];
@@ -104,11 +109,26 @@ export function resolveSource(
     throw new ConfigError(names, mistakes, file);
   }
   return {
-    cloud: withCatalogue(complete(result.data, former, texts, names), catalogue),
+    cloud: withCatalogue(
+      { ...complete(result.data, former, texts, names), ...(none.length > 0 && { none }) },
+      catalogue,
+    ),
     warnings: [...warnings, ...formerWarnings(given), ...rules.warnings].map((each) =>
       lineOf(each, names, file),
     ),
   };
+}
+
+/** Without its line, the stack would be a lab, which ignores these blocks. */
+function lostBackend(given: Options): Mistake[] {
+  // A lab's hosts can be in inventory.file.
+  const { file: _file, ...inventory } = (valueAt(given, ["inventory"]) ?? {}) as Options;
+  const block = valueAt(given, ["libvirt"])
+    ? "libvirt"
+    : Object.keys(inventory).length > 0 && "inventory";
+  if (!block || given.backend !== undefined) return [];
+  const what = `is missing, and the stack has the block ${block}`;
+  return [{ path: "backend", what, fix: `set it to ${block}, or to lab if you mean one` }];
 }
 
 /** The same without the warnings. */

@@ -226,7 +226,7 @@ const host = z.strictObject({
     )
     .optional(),
   replacedDisks: integer(0, 100000, 0).describe(
-    "`./cloud host replace-disk` raises it, so that `up` looks for a new disk at an old path. Default 0.",
+    "`./cloud host replace-disk` raises it, so that `up` takes a new disk for an old one. Default 0.",
   ),
   addresses: each(
     networkNames,
@@ -617,6 +617,24 @@ const schemaOf = (catalogue: Catalogue) =>
         "Where the hosts come from: `lab` creates containers on this machine, `libvirt` creates virtual machines, `inventory` uses bare metal. Default lab.",
       )
       .default("lab"),
+    safeDefaults: flag(false).describe(
+      "Outside a lab: whether the cloud has monitoring and encrypted OSDs by default, and needs backups, a receiver of alerts, TLS, `firewall.operators` and a passphrase of your own (docs/policies.md). If it is left out, a new cloud gets true and keeps it. Default false in older clouds.",
+    ),
+    consent: z
+      .array(
+        text(
+          /^(?:remove|set|delete|replace) \S/,
+          "is not a consent",
+          "copy it from the refusal, such as: remove services.heat",
+          (entry) => entry.trim().replace(/^\w+\s+/, (verb) => `${verb.trim().toLowerCase()} `),
+        ),
+      )
+      .meta({
+        description:
+          "Changes that lose something, and that you want all the same. The refusal names the entry (docs/guards.md). Default none.",
+        examples: [["remove services.heat", "set ceph.replicas to 2"]],
+      })
+      .optional(),
     highAvailability: flag(true).describe(
       "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
     ),

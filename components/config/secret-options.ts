@@ -52,11 +52,21 @@ export function refuseMissingPasswords(
   cloud: Cloud,
   secrets: Readonly<Record<string, string>> = {},
 ): void {
+  const error = missingPasswords(names, cloud, secrets);
+  if (error) throw error;
+}
+
+/** The same error, or undefined. @param secrets Only their names count, so they may be encrypted. */
+export function missingPasswords(
+  names: Names,
+  cloud: Cloud,
+  secrets: Options = {},
+): ConfigError | undefined {
   const missing = [...givenPasswords(cloud), ...givenSecrets(cloud)].filter(
     (name) => !(name in secrets),
   );
-  if (missing.length === 0) return;
-  throw new ConfigError(
+  if (missing.length === 0) return undefined;
+  return new ConfigError(
     names,
     missing.map((name) => ({
       path: `secrets.${name}`,

@@ -93,6 +93,6 @@ export function checkSecurity(
       report(
         `hosts[${index}].disks`,
         "an OSD in a file can't be encrypted",
-        "list a disk, or remove ceph.encrypt",
+        "list a disk, or set ceph.encrypt to false",
       );
 }

@@ -12,10 +12,8 @@ export const month = text(
   "write one such as 2028-12, or run ./cloud certificate renew",
 );
 
-/** The month in which the hosts' certificates end if they are issued now. */
-export function renewedUntil(now = new Date()): string {
-  return new Date(Date.UTC(now.getUTCFullYear() + 2, now.getUTCMonth())).toISOString().slice(0, 7);
-}
+/** That of the stack's CAs. An earlier end would protect little: a host also knows passwords, which never expire. */
+export const LAST_MONTH = "2099-12";
 
 export const security = z
   .strictObject({
@@ -27,9 +25,9 @@ export const security = z
       .default("off"),
     certificatesUntil: month
       .describe(
-        "The last month of the hosts' certificates. `./cloud certificate renew` raises it. If it is left out, a new cloud gets two years. Default 2029-12 in older clouds.",
+        `The last month of the hosts' certificates. Default ${LAST_MONTH}: they last as long as their CA, and a new seed replaces them.`,
       )
-      .default("2029-12"),
+      .default(LAST_MONTH),
     authority: pemFile(
       "PEM file in which your CA has signed that of the stack, for clients of the internal APIs. Default none.",
     ).optional(),

@@ -6,6 +6,11 @@ export interface Judged {
   readonly lab: boolean;
   readonly hosts: readonly Pick<HostConfig, "name" | "roles" | "failureDomain">[];
   readonly documents: readonly StepDocument[];
+  /** Without them, the rules on options find nothing. */
+  readonly options?: Pick<
+    Cloud,
+    "backend" | "backup" | "firewall" | "monitoring" | "none" | "security"
+  >;
   /** False where the passphrase of the stack's secrets is empty or generated. */
   readonly ownPassphrase: boolean;
 }
@@ -14,6 +19,8 @@ export interface Rule<Plan = Judged> {
   readonly name: string;
   /** A broken mandatory rule stops `preview` and `up`. */
   readonly severity: "mandatory" | "advisory";
+  /** An advisory rule that is mandatory in a cloud with `safeDefaults`. */
+  readonly safeDefault?: true;
   readonly demand: string;
   readonly reason: string;
   readonly fix: string;

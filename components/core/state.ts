@@ -31,6 +31,7 @@ export interface ResourceState {
   readonly id?: string;
   readonly custom?: boolean;
   readonly protect?: boolean;
+  readonly retainOnDelete?: boolean;
   /** It was replaced, and is still to be deleted. */
   readonly delete?: boolean;
   /** It was deleted, and its replacement is still to be created. */
@@ -83,13 +84,18 @@ export function readState(stack: string, { secrets = false } = {}): State {
   const { deployment } = JSON.parse(text, secrets ? unwrapped : undefined) as {
     deployment: { resources?: ResourceState[]; pending_operations?: Pending[] } | null;
   };
-  const resources = (deployment?.resources ?? []).filter((each) => !each.delete);
+  return stateOf(deployment?.resources ?? [], deployment?.pending_operations);
+}
+
+/** From the resources as Pulumi lists them. */
+export function stateOf(all: readonly ResourceState[], pending: readonly Pending[] = []): State {
+  const resources = all.filter((each) => !each.delete);
   const named = new Set(resources.flatMap(({ inputs }) => namedIn(inputs?.stdin)));
   return {
     resources: withoutBundles(resources),
     bundles: resources.filter(isBundle),
     texts: new Map([...textsIn(resources)].filter(([name]) => named.has(name))),
-    pending: deployment?.pending_operations ?? [],
+    pending,
   };
 }
 
@@ -149,4 +155,14 @@ function withMigration(last: Configuration): Configuration {
       addresses: { ...host.addresses, migration: host.addresses.management },
     })),
   };
+}
+
+/** Where the deployed hosts come from, whatever the stack file says. Undefined without a cloud. */
+export function deployedBackend(
+  resources: State["resources"],
+): Configuration["backend"] | undefined {
+  const types = new Set(resources.map(({ type }) => type.toLowerCase()));
+  return (["inventory", "libvirt", "lab"] as const).find((backend) =>
+    types.has(`openstack-ha:hosts:${backend}`),
+  );
 }

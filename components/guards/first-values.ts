@@ -1,5 +1,11 @@
 import type { Cloud } from "../config";
-import { type FirstValues, leftOut, newCloudValues, newestValues } from "../config/first-values";
+import {
+  type FirstValues,
+  leftOut,
+  newCloudValues,
+  newestValues,
+  OLDEST_VALUES,
+} from "../config/first-values";
 import { DEBIANS_RELEASE } from "../config/release";
 import { security } from "../config/security";
 import { type Options, valueAt } from "../config/tree";
@@ -13,6 +19,11 @@ import { skipped } from "./skip";
 /** For a preview with an empty state that stands in for the real one: the values, as JSON. */
 export const FIRST_VALUES = "OPENSTACK_HA_FIRST_VALUES";
 
+/** Whether this is such a preview. Its caller compares the plan with what is deployed. */
+export function standsIn(state: State): boolean {
+  return FIRST_VALUES in process.env && !recordedValues(state) && sdk().runtime.isDryRun();
+}
+
 /** Undefined for a new cloud. Empty for one that is older than this record. */
 export function recordedValues({ resources }: State): FirstValues | undefined {
   const record = resources.find(({ type }) => type === CLOUD)?.outputs?.firstValues;
@@ -22,9 +33,11 @@ export function recordedValues({ resources }: State): FirstValues | undefined {
 
 export function firstValues(state: State, options: Options): FirstValues {
   const given = process.env[FIRST_VALUES];
-  return (
-    recordedValues(state) ?? (given ? (JSON.parse(given) as FirstValues) : newCloudValues(options))
-  );
+  const recorded = recordedValues(state);
+  if (!recorded) return given ? (JSON.parse(given) as FirstValues) : newCloudValues(options);
+  // An earlier version recorded an end of the certificates, which would stop the cloud.
+  const { "security.certificatesUntil": _end, ...values } = recorded;
+  return Object.keys(values).length > 0 ? values : OLDEST_VALUES;
 }
 
 /** @throws Error if it is unclear whether the cloud is new. */
@@ -49,9 +62,9 @@ function forgottenRefusals({ backend }: Cloud, state: State, options: Options): 
 /** A pull request's report and `config check` have no state. Undefined if they come to the same cloud without it. */
 function unwrittenWarning(state: State, options: Options): string | undefined {
   const open = Object.entries(leftOut(recordedValues(state) ?? {}, options)).filter(
-    ([path]) => path in newestValues(),
+    ([path]) => path in newestValues(options),
   );
-  const schemas = { release: DEBIANS_RELEASE, security: security.parse({}) };
+  const schemas = { release: DEBIANS_RELEASE, safeDefaults: false, security: security.parse({}) };
   if (open.every(([path, value]) => value === valueAt(schemas, path.split(".")))) return undefined;
   const settings = open.map(([path, value]) => `${path} to "${value}"`).join(", ");
   return `only the state has what this cloud began with, so the report of a pull request plans another cloud. Fix: set ${settings}`;

@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { writeCredentials } from "../access/credentials";
 import { OpenStack } from "../access/openstack";
 import { restoreOf, tagOf } from "../config/restore";
+import { missingPasswords } from "../config/secret-options";
 import type { Outputs } from "../core/outputs";
 import { Repository } from "../operations/backup/client";
 import { sshConfig } from "../access/ssh";
@@ -25,11 +26,12 @@ import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
 import { usesTls } from "../core/tls-stages";
 import { Batches } from "./batches";
-import { bmcRefusals, unverifiedLine } from "./bmc-trust";
+import { unverifiedLine } from "./bmc-trust";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { depart, departureObjections } from "./departures";
-import { exposures, keyRefusals, noteExposures } from "./exposure";
+import { exposures, noteExposures } from "./exposure";
+import { standsIn } from "./first-values";
 import { firstServers } from "./first-server";
 import { healthWithin, problems } from "./health";
 import { healthTable } from "./health-table";
@@ -39,21 +41,27 @@ import { hasOwnPassphrase, parallelRefusals, proxyRefusals } from "./machine";
 import { PHASE, REFUSED } from "./messages";
 import { endOrphans } from "./orphans";
 import { precheck, table as findingsTable } from "./precheck";
-import { releaseChange, releaseRefusals } from "./release";
+import { releaseChange } from "./release";
 import { checkBackup, endsRestore, isClosed, restoreObjections, STAYS_CLOSED } from "./restore";
 import { Rollout } from "./rollout";
-import { rulesOf, violations } from "./rules";
-import { securityLines, securityRefusals } from "./security";
-import { seedFingerprints, type SeedRecord, seedRefusals } from "./seed";
+import { judged, rulesOf, violations } from "./rules";
+import { securityLines } from "./security";
+import {
+  keptSecretRefusals,
+  keptSecrets,
+  seedFingerprints,
+  type SeedRecord,
+  seedRefusals,
+} from "./seed";
 import { healthySeconds, type Skippable, skipped } from "./skip";
 import { replaceSshKeys } from "./ssh-keys";
 import { backUpState } from "./state-backup";
 import { storageObjections } from "./storage-life";
-import { rotationRefusals } from "./rotation";
-import { growthRefusals, stillHasDatabases } from "./one-controller";
+import { stillHasDatabases } from "./one-controller";
 import { isOnlyController } from "../config/availability";
-import { layoutRefusals } from "./layout";
+import { dataRefusals, type PlannedInputs } from "./changes/data";
 import { tiedRefusals } from "./tied-content";
+import { changeRefusals } from "./verdict";
 
 /** The program has no terminal to ask for its width. */
 const COLUMNS = 120;
@@ -83,6 +91,7 @@ export class Guards {
   get seedRecord(): Record<keyof SeedRecord, unknown> {
     return {
       seedFingerprints: seedFingerprints(this.cloud, this.secrets),
+      keptSecrets: keptSecrets(this.cloud, this.secrets),
       stackSecrets: pulumi.secret(this.secrets),
     };
   }
@@ -96,15 +105,9 @@ export class Guards {
         "nextSeed is missing. Fix: use the stack file that ./cloud secret rotate --all wrote",
       ]);
     refuse([
-      ...life.refusals,
+      ...(standsIn(this.state) ? [] : changeRefusals(cloud, this.state)),
       ...tiedRefusals(this.state.resources, life.rebuilt),
-      ...bmcRefusals(cloud, this.state),
-      ...keyRefusals(cloud, this.state, life.rebuilt),
-      ...growthRefusals(cloud, this.state),
-      ...layoutRefusals(cloud, this.state),
-      ...rotationRefusals(cloud, this.state),
-      ...securityRefusals(cloud, this.state),
-      ...releaseRefusals(cloud, this.state, this.journal),
+      ...keptSecretRefusals(cloud, secrets, this.state),
     ]);
     const change = releaseChange(cloud, this.state, this.journal);
     if (change) void pulumi.log.info(change.line);
@@ -115,19 +118,21 @@ export class Guards {
       void pulumi.log.warn(line);
   }
 
-  /** Names the batches, and judges the planned steps by the rules. It connects to no host. */
-  checkPlan(documents: readonly StepDocument[]): void {
+  /** Names the batches, and judges the planned resources, and the steps by the rules. It connects to no host. */
+  checkPlan(documents: readonly StepDocument[], resources: PlannedInputs): void {
+    if (!standsIn(this.state)) refuse(dataRefusals(this.cloud, this.state.resources, resources));
     this.planned = documents;
     if (this.batches.line) void pulumi.log.info(this.batches.line);
     if (!this.runs("policies")) return;
-    const { backend, hosts, stack } = this.cloud;
-    const judged = {
-      lab: backend === "lab",
-      hosts,
-      documents,
-      ownPassphrase: hasOwnPassphrase(stack),
-    };
-    const found = violations(judged, rulesOf(this.cloud));
+    const { cloud, secrets } = this;
+    // An update has refused these already. A new cloud can be previewed before its passwords are known.
+    const missing = missingPasswords(cloud, cloud, secrets.secrets);
+    if (missing && this.known.length > 0) throw missing;
+    for (const line of missing?.lines ?? []) void pulumi.log.warn(`up will refuse this: ${line}`);
+    const found = violations(
+      judged(cloud, documents, hasOwnPassphrase(cloud.stack)),
+      rulesOf(cloud),
+    );
     const of = (severity: string): string[] =>
       found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
     for (const message of of("advisory")) void pulumi.log.warn(message);

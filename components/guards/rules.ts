@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
-import type { Cloud, HostConfig } from "../config/cloud";
+import type { Cloud, Configuration, HostConfig } from "../config/cloud";
+import { LAST_MONTH } from "../config/security";
 import type { Judged, Rule } from "../core/rule";
 import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../ha/haproxy/tls";
 
@@ -11,6 +12,36 @@ import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../ha/haproxy/tls";
 const DAY_MS = 24 * 3600 * 1000;
 /** Time to get a certificate signed and reviewed. Chosen. */
 export const ENOUGH_DAYS = 30;
+
+/** No cloud runs so long with one seed. */
+const LIFETIME_DAYS = 20 * 365;
+
+type Options = NonNullable<Judged["options"]>;
+
+export const lacksBackups = ({ backend, backup, none }: Options): boolean =>
+  backend !== "lab" && !backup && !none?.includes("backup");
+
+/** A site's own Prometheus has its own receivers. */
+export const lacksAlerts = ({ backend, monitoring, none }: Options): boolean =>
+  backend !== "lab" &&
+  (monitoring.prometheus || !monitoring.enabled) &&
+  monitoring.receivers.length === 0 &&
+  !none?.includes("monitoring.receivers");
+
+/** @param ownPassphrase Default true, for a caller that can't know: it may run on another machine than `up`. */
+export function judged(
+  options: Configuration,
+  documents: Judged["documents"],
+  ownPassphrase = true,
+): Judged {
+  return {
+    lab: options.backend === "lab",
+    hosts: options.hosts,
+    documents,
+    options,
+    ownPassphrase,
+  };
+}
 
 function certificate({ documents }: Judged): { from: number; until: number } | undefined {
   const [own, first] = [PUBLIC_CERTIFICATE, STACKS_CERTIFICATE].map((path) =>
@@ -152,6 +183,7 @@ export const RULES: readonly Rule[] = [
   {
     name: "tls-for-keystone-alone",
     severity: "advisory",
+    safeDefault: true,
     demand: "Outside the lab, a cloud of controllers alone uses TLS, too.",
     reason: "Keystone takes passwords. A trial of the control plane may do without.",
     fix: "set tls.certificate (see `./cloud certificate request`)",
@@ -214,25 +246,64 @@ export const RULES: readonly Rule[] = [
   {
     name: "host-certificates-last",
     severity: "advisory",
-    demand: `The hosts' certificates are valid for ${ENOUGH_DAYS} more days.`,
+    demand: "The hosts' certificates last as long as their CA.",
     reason: "The cloud stops when they end.",
     fix: "run `./cloud certificate renew`",
     find: (plan) => {
       const { days } = ownTls(plan);
-      return days >= 0 && days < ENOUGH_DAYS
-        ? [`security.certificatesUntil: expected ${ENOUGH_DAYS} more days, got ${Math.floor(days)}`]
+      return days >= 0 && days < LIFETIME_DAYS
+        ? [
+            `security.certificatesUntil: expected ${LAST_MONTH}, got an end in ${Math.floor(days)} days`,
+          ]
         : [];
     },
   },
   {
+    name: "backups-or-none",
+    severity: "advisory",
+    safeDefault: true,
+    demand: "Outside the lab, the cloud has backups, or its stack says `backup: none`.",
+    reason: "Ruined databases lose all projects, and the keys of encrypted volumes.",
+    fix: "set backup.repository (docs/backup.md). If the cloud may be lost, set backup to none",
+    find: ({ options }) =>
+      options && lacksBackups(options) ? ["backup: expected a place for backups, got nothing"] : [],
+  },
+  {
+    name: "alerts-or-none",
+    severity: "advisory",
+    safeDefault: true,
+    demand:
+      "Outside the lab, a person gets the alerts, or the stack says `monitoring.receivers: none`.",
+    reason: "The cloud hides its first failure, and stops at the second.",
+    fix: "add one (docs/monitoring.md). If nobody has to know, set monitoring.receivers to none",
+    find: ({ options }) =>
+      options && lacksAlerts(options)
+        ? ["monitoring.receivers: expected a receiver of alerts, got nothing"]
+        : [],
+  },
+  {
+    name: "operators-named",
+    severity: "advisory",
+    safeDefault: true,
+    demand: "On bare metal, `firewall.operators` says who reaches SSH and the internal APIs.",
+    reason: "Otherwise everybody with a route does, and logins there have no limit by address.",
+    fix: "list the networks from which you operate the cloud, with the machine that runs Pulumi",
+    find: ({ options }) =>
+      options?.backend === "inventory" && options.firewall.operators.length === 0
+        ? ["firewall.operators: expected the operators' addresses, got none"]
+        : [],
+  },
+  {
     name: "passphrase-outside-the-lab",
     severity: "advisory",
-    demand: "Outside the lab, you chose and backed up the passphrase of the stack's secrets.",
+    safeDefault: true,
+    demand:
+      "Outside the lab, you chose and backed up the passphrase of the stack's secrets, unless the stack says `backup: none`.",
     reason:
       "`./cloud` keeps a generated one on this machine only. Without it, the cloud's passwords cannot be read.",
     fix: "back up ~/.local/state/openstack-ha/passphrase elsewhere and set PULUMI_CONFIG_PASSPHRASE_FILE to your copy, or use a key service (`pulumi stack change-secrets-provider`)",
-    find: ({ lab, ownPassphrase }) =>
-      lab || ownPassphrase
+    find: ({ lab, options, ownPassphrase }) =>
+      lab || ownPassphrase || options?.none?.includes("backup")
         ? []
         : [
             "PULUMI_CONFIG_PASSPHRASE_FILE: expected a passphrase of your own, got an empty or generated one",
@@ -246,7 +317,10 @@ export function rulesOf(cloud: Cloud): Rule[] {
     ...rule,
     find: ({ documents }) => rule.find({ cloud, documents }),
   }));
-  return [...RULES, ...ofSite];
+  const builtIn = RULES.map((rule): Rule =>
+    rule.safeDefault && cloud.safeDefaults ? { ...rule, severity: "mandatory" } : rule,
+  );
+  return [...builtIn, ...ofSite];
 }
 
 /** What breaks the rules, mandatory ones first, each with its fix on one line. */

@@ -1,5 +1,6 @@
 import type { Cloud, StackSecrets } from "../config";
-import { CLOUD, type Inputs, isOfCloud, nameOf, type State } from "../core/state";
+import { findSecret } from "../config/secret-names";
+import { CLOUD, deployedCloud, type Inputs, isOfCloud, nameOf, type State } from "../core/state";
 import { password, plainSecrets } from "../secrets";
 import { lostSeed, otherSeed } from "./messages";
 
@@ -9,6 +10,8 @@ import { lostSeed, otherSeed } from "./messages";
 export interface SeedRecord {
   /** By the seed's number. They are no secrets, so a preview compares them without a passphrase. */
   readonly seedFingerprints: Readonly<Record<string, string>>;
+  /** Fingerprints of the passwords in `secrets` that can't be rotated alone. */
+  readonly keptSecrets: Readonly<Record<string, string>>;
   /** The secret options of the last update. Encrypted. */
   readonly stackSecrets: StackSecrets;
 }
@@ -37,6 +40,32 @@ export function seedFingerprints(
 
 function fingerprint(seed: string): string {
   return password({ seed, stack: "", name: "seed-fingerprint", version: 1 });
+}
+
+export function keptSecrets(
+  { catalogue }: Pick<Cloud, "catalogue">,
+  { secrets = {}, seed = "" }: StackSecrets,
+): SeedRecord["keptSecrets"] {
+  const kept = Object.entries(secrets).filter(([name]) => {
+    const { fixed, kind } = findSecret(catalogue, name, new Set()) ?? {};
+    return fixed && kind === "password";
+  });
+  // With the seed in it, nobody can try out passwords against the state.
+  return Object.fromEntries(kept.map(([name, value]) => [name, fingerprint(`${seed} ${value}`)]));
+}
+
+/** What such a password encrypts would keep the former one. */
+export function keptSecretRefusals(cloud: Cloud, secrets: StackSecrets, state: State): string[] {
+  const was = seedRecord(state).keptSecrets;
+  const generation = deployedCloud(state.resources)?.security?.generation;
+  if (!was || generation !== cloud.security.generation) return [];
+  const now = keptSecrets(cloud, secrets);
+  return Object.keys(was)
+    .filter((name) => was[name] !== now[name])
+    .map(
+      (name) =>
+        `secrets.${name}: the cloud's data is encrypted with the former value, and it ${name in now ? "has changed" : "is missing"}. Fix: put that line of the stack file back`,
+    );
 }
 
 /** @param decrypted The state with its secrets, for one without fingerprints. Undefined if they can't be read. */

@@ -17,6 +17,7 @@ import { base } from "./base/base";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
 import { asRebuilt, type BackendArgs, type Host } from "../core/host";
+import type { Inputs } from "../core/state";
 import { supervised } from "./supervisor";
 import { scriptCommand } from "../util/paths";
 import { needsWatchdog } from "../config/fencing";
@@ -415,7 +416,7 @@ function refuseLoss(): pulumi.ResourceHook {
   refusal ??= new pulumi.ResourceHook(
     "openstack-ha-libvirt-refuse-loss",
     ({ name, oldInputs, newInputs }) => {
-      const reason = loss(name.replace(/^libvirt-plan-/, ""), specOf(oldInputs), specOf(newInputs));
+      const reason = machineLoss(name, oldInputs, newInputs);
       if (reason !== undefined) throw new pulumi.RunError(reason);
     },
     { onDryRun: true },
@@ -423,7 +424,13 @@ function refuseLoss(): pulumi.ResourceHook {
   return refusal;
 }
 
-function specOf(inputs: Record<string, unknown> | undefined): HostSpec {
+/** `loss` for the former and the next inputs of a resource. Undefined also for one that is no host's plan. */
+export function machineLoss(name: string, before?: Inputs, next?: Inputs): string | undefined {
+  const [, host] = /^libvirt-plan-(.+)/.exec(name) ?? [];
+  return host === undefined ? undefined : loss(host, specOf(before), specOf(next));
+}
+
+function specOf(inputs: Inputs | undefined): HostSpec {
   const { VM_SPEC } = inputs?.environment as { VM_SPEC: string };
   return JSON.parse(VM_SPEC) as HostSpec;
 }

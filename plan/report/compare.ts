@@ -9,6 +9,8 @@ export interface Planned {
   readonly plan: Plan;
   /** By URN, with the secrets that the plan hides. */
   readonly inputs: ReadonlyMap<string, Inputs>;
+  /** By URN, as far as a preview knows them. */
+  readonly outputs?: ReadonlyMap<string, Inputs>;
 }
 
 /** The plan of Pulumi's for a cloud that was deployed from one program, and is changed to that of another. */

@@ -20,6 +20,8 @@ export interface ReportOptions {
   readonly limit?: number | undefined;
   /** Lines that say what was compared with what. */
   readonly notes?: readonly string[];
+  /** What the guards refuse, each with its fix. */
+  readonly refusals?: readonly string[];
   /** Left out where the rules were not checked. */
   readonly violations?: ReturnType<typeof violations>;
 }
@@ -38,7 +40,7 @@ export function report(resources: Plan, options: ReportOptions): string {
   const changes = changesOf(plan);
   const events = eventsOf(catalogue, plan, changes);
   const head = [
-    `## ${code(stack)}: ${verdict(plan, changes, events, broken)}`,
+    `## ${code(stack)}: ${refusal(plan, events, options) ?? verdict(changes, events)}`,
     // All stacks of a pull request share a comment: their verdicts stand below each other.
     `<details><summary>${summary(plan, changes)}</summary>`,
     ...notes.map((note) => `> ${note}`),
@@ -57,6 +59,12 @@ export function report(resources: Plan, options: ReportOptions): string {
   }
   const text = render(own, CUT);
   return Buffer.byteLength(text) <= limit ? text : clipped(render(own), limit);
+}
+
+/** Whether the report's verdict is that `up` refuses the change. */
+export function isRefused(resources: Plan, options: Omit<ReportOptions, "stack">): boolean {
+  const plan = unbundled(resources);
+  return refusal(plan, eventsOf(options.catalogue, plan, changesOf(plan)), options) !== undefined;
 }
 
 /** Whole lines from the beginning, where the dangers are. */
@@ -92,21 +100,34 @@ function summary(plan: Plan, changes: readonly Change[]): string {
   return `Details: ${changes.length} of ${total} resources change, on ${plural(hosts, "host")}: ${counts.join(", ")}`;
 }
 
-/** The worst that the plan does, and then what does it. */
-function verdict(
+const MOST_REFUSALS = 10;
+
+/** The verdict with its reasons, if `up` refuses. */
+function refusal(
   { diagnostics = [] }: Plan,
-  changes: readonly Change[],
   events: readonly Event[],
-  broken: ReturnType<typeof violations> = [],
-): string {
-  const refusals = [
+  { refusals = [], violations: broken = [] }: Pick<ReportOptions, "refusals" | "violations">,
+): string | undefined {
+  const facts = [
     ...broken
       .filter(({ rule }) => rule.severity === "mandatory")
       .map(({ rule }) => code(rule.name)),
     ...events.filter(({ how }) => how === "is refused").map(named),
   ];
-  if (refusals.length > 0 || diagnostics.some(({ severity }) => severity === "error"))
-    return sentence("`up` refuses this change", refusals);
+  const hasError = diagnostics.some(({ severity }) => severity === "error");
+  if (facts.length + refusals.length === 0 && !hasError) return undefined;
+  const more = refusals.length - MOST_REFUSALS;
+  const lines = [
+    ...refusals.slice(0, MOST_REFUSALS).map((line) => `- ${code(line)}`),
+    ...(more > 0 ? [`- and ${more} more`] : []),
+  ];
+  return [sentence("`up` refuses this change", facts), lines.join("\n")]
+    .filter(Boolean)
+    .join("\n\n");
+}
+
+/** The worst that the plan does, and then what does it. */
+function verdict(changes: readonly Change[], events: readonly Event[]): string {
   const lost = events
     .filter(({ loses }) => loses === "itself" || loses === "address")
     // Hosts with their disks first.

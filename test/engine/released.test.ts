@@ -21,6 +21,7 @@ const PUBLIC_KEY = /^secret base-secrets-\S+ stdin\.ssh-known-/;
 
 /** Each earlier release, with the losses that do its clouds no harm. */
 const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
+  a54220de: [],
   "58e6c2a": [FORMER_IMAGE, PUBLIC_KEY],
   "406dae8": [
     FORMER_IMAGE,
@@ -55,9 +56,9 @@ for (const backend of ["lab", "libvirt", "inventory"]) {
 
 for (const backend of ["lab", "libvirt"]) {
   test.serial(
-    `${backend} of ${LAST_RELEASE} keeps its accounts and networks when ctl1 is reinstalled`,
+    `${backend} of a54220de keeps its accounts and networks when ctl1 is reinstalled`,
     async (t) => {
-      const { files, state } = readRecording(`${LAST_RELEASE}-${backend}`);
+      const { files, state } = readRecording(`a54220de-${backend}`);
       const text = files[STACK_FILE]!.replace(/^( +)- name: ctl1$/m, "$&\n$1  rebuild: 2");
       const asReleased = { files: { ...files, [STACK_FILE]: text }, state };
       await t.throwsAsync(preview(asReleased), {

@@ -250,7 +250,7 @@ const isOffered = async (): Promise<unknown> =>
   (await (await member()).openstack("loadbalancer flavor show amphora")).enabled;
 
 test.serial("without the option, its daemons, port, image and flavor are gone", async (t) => {
-  t.is(await site.up({ "octavia.amphora": false }), 0);
+  t.is(await site.upWithConsent({ "octavia.amphora": false }), 0);
   await (await member()).logInAgain();
   t.is(await isOffered(), false);
   const left = await onControllers("ps -eo args; ip -brief link; ss -uln");

@@ -61,7 +61,7 @@ test.serial("drift finds a stopped unit of the site's", async (t) => {
 
 test.serial("the deleted modules' daemons stop", async (t) => {
   fs.rmSync("site", { recursive: true });
-  t.is(await site.up({ extensions: undefined, site: undefined }), 0);
+  t.is(await site.upWithConsent({ extensions: undefined, site: undefined }), 0);
   t.deepEqual(new Set(await onControllers(UNITS)), new Set(["inactive inactive inactive"]));
   t.is((await site.pulumi("preview", "--expect-no-changes")).status, 0);
 });

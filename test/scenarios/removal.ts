@@ -37,7 +37,7 @@ test.serial(
       `install -D -m 644 /dev/stdin ${SLOW_STOP} && systemctl daemon-reload`,
       "[Service]\nExecStop=/usr/bin/sleep 25\nTimeoutStopSec=60\n",
     );
-    t.is(await site.up({ services: ["barbican", "heat"] }), 0);
+    t.is(await site.upWithConsent({ services: ["barbican", "heat"] }), 0);
     t.deepEqual(await troubles(), before);
     await onControllers(`rm ${SLOW_STOP} && systemctl daemon-reload`);
     t.notRegex(

@@ -1,5 +1,5 @@
 import test from "ava";
-import { renewedUntil } from "../../cli/operations/renewal";
+import { LAST_MONTH } from "../../components/config/security";
 import { isSlowMachine } from "../../components/config/slow-machine";
 import { hostOf, liveMigrate } from "../sites/support/site";
 import { bootKeptServer, keptServer, tenant, underLoad } from "../support/kept";
@@ -50,9 +50,10 @@ test.serial(
         "ctl1",
         "pgrep 'mariadbd|uwsgi|ovsdb-server'; systemctl show -P MainPID rabbitmq-server",
       );
+    t.is(await site.up({ "security.certificatesUntil": "2060-01" }), 0);
     const before = await processes();
     await underLoad(t, site, NO_FAILURE, async () => {
-      t.is(await site.cloud("certificate", "renew", "--force"), 0);
+      t.is(await site.cloud("certificate", "renew"), 0);
       t.is(await site.up(), 0);
     });
     t.is(await processes(), before);
@@ -70,7 +71,7 @@ test.serial(
         "ctl1",
         `openssl s_client -connect 10.94.0.${where} | openssl x509 -noout -enddate -dateopt iso_8601`,
       );
-      t.is(end.slice(9, 16), renewedUntil(), where);
+      t.is(end.slice(9, 16), LAST_MONTH, where);
     }
   },
 );

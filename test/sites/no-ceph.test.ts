@@ -236,7 +236,7 @@ test.serial("login: nothing has drifted, and both can be removed", async (t) => 
   await addToDemo("users", "member", "company");
   withCredential = await applicationCredential((command) => withPassword(PASSWORD, command));
   t.is(await withCredential(), "office");
-  t.is(await site.up({ ldap: undefined, openid: undefined }), 0);
+  t.is(await site.upWithConsent({ ldap: undefined, openid: undefined }), 0);
   t.is(await site.on("ctl", "systemctl show -P ActiveState keystone-openid"), "inactive");
   t.is(await site.on("ctl", "ls /etc/keystone/domains"), "");
   await t.throwsAsync(withPassword(PASSWORD), { message: /401/ });

@@ -33,6 +33,7 @@ export function largeCloud(hosts: number): Options {
   const nics = ["management", "tunnel", "storage", "external", "provider"];
   return {
     backend: "inventory",
+    safeDefaults: false,
     networks: {
       management: { cidr: "10.20.0.0/22", gateway: "10.20.0.1" },
       tunnel: { cidr: "10.20.4.0/22" },

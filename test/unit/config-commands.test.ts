@@ -14,8 +14,15 @@ import { Site, splitHosts } from "./support/site";
 
 // ./cloud config on a machine that has only Node.js.
 
+const BMC_PASSWORD = added("secrets: {pacemaker-bmc: {secure: v1:abc}}");
+
 test.serial("check prints the configuration and its warnings, and no secret", async (t) => {
-  const text = edited(EXAMPLE, added("nova: {debug: true}"), added("seed: {secure: v1:abc}"));
+  const text = edited(
+    EXAMPLE,
+    added("nova: {debug: true}"),
+    added("seed: {secure: v1:abc}"),
+    BMC_PASSWORD,
+  );
   const configuration = configurationOf(
     parsedCloud({ ...optionsOf(EXAMPLE), nova: { debug: true } }, "dev"),
   );
@@ -37,6 +44,8 @@ for (const [name, text, message] of [
   ["an empty file", "", /^Pulumi\.dev\.yaml: the file is empty\. Fix: /],
   ["an option outside of config", `\nopenstack-ha:neutron: {}\n${EXAMPLE}`, /^Pulumi\.dev\.yaml:2: openstack-ha:neutron: .* Fix: indent it/],
   ["an encrypted option", edited(EXAMPLE, ["RegionOne", "{secure: v1:abc}"]), /region: is encrypted/],
+  ["a missing secret", EXAMPLE, /secrets\.pacemaker-bmc: is missing/],
+  ["a broken mandatory rule", edited(EXAMPLE.replace(/.*:tls:.*\n/, ""), BMC_PASSWORD), /^tls\.certificate: expected a certificate/],
   ["a misspelt file", edited(EXAMPLE, added("config: {nova.cnf: {a: {b: 1}}}")), /did you mean nova\.conf/],
   ["more than Pulumi can pass", edited(EXAMPLE, added(`own: ${"x".repeat(2 ** 17)}`)), /move the hosts to inventory\.file/],
 ] as const) {
@@ -111,7 +120,7 @@ test.serial("set leaves a file that isn't UTF-8 as it is", async (t) => {
 });
 
 test.serial("a full standard output is one error, and a closed one is none", async (t) => {
-  const site = new Site(t, EXAMPLE);
+  const site = new Site(t, edited(EXAMPLE, BMC_PASSWORD));
   const cli = [
     process.execPath,
     path.join(__dirname, "../../cli/openstack-ha.js"),
@@ -170,6 +179,7 @@ for (const [name, [before, path, value, after]] of Object.entries(EDITS)) {
 test.serial("check fails while a mark of init is open", async (t) => {
   const marked = edited(
     EXAMPLE,
+    BMC_PASSWORD,
     ["  openstack-ha:vips:", "  # CHECK: are they free?\n  openstack-ha:vips:"],
     ["      bmc: {address: 10.20.9.11}", "      # FILL IN: its BMC\n      bmc:"],
     [

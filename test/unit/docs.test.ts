@@ -19,6 +19,7 @@ import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { effectsOfOptions } from "./support/effects";
 import { formerTables } from "./support/former";
+import { meaningsIn, meaningTables } from "./support/meanings";
 import { orderTable } from "./support/order";
 import { planOf } from "./support/plan";
 import { optionsReference, policiesTable, reference } from "./support/reference";
@@ -83,6 +84,10 @@ test("the table of docs/policies.md is that of the policy pack", (t) => {
   isCurrent(t, file, withSections(read(file), { policies: policiesTable(RULES) }));
 });
 
+test("docs/changes.md lists the changes that are refused or need consent", (t) => {
+  isCurrent(t, "docs/changes.md", withSections(read("docs/changes.md"), meaningTables()));
+});
+
 test("docs/alerts.md describes the alerts", (t) => {
   const alerts = alertsOf(BUILT_IN.services).map(
     ({ cause, minutes, name, remedy, severity }) =>
@@ -106,7 +111,10 @@ test("docs/upgrade.md lists the former commands", (t) => {
 
 test("docs/options.md describes all options, and what a change restarts (slow)", (t) => {
   const file = "docs/options.md";
-  const options = optionsReference(jsonSchema(BUILT_IN), effectsOfOptions(cloud));
+  const effects = effectsOfOptions(cloud);
+  for (const [path, { kind }] of meaningsIn())
+    if (kind === "harmless") t.is(effects.get(path) ?? "nothing", "nothing", `${path} is harmless`);
+  const options = optionsReference(jsonSchema(BUILT_IN), effects);
   isCurrent(t, file, withSections(read(file), { options }));
 });
 

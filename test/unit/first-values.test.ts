@@ -59,21 +59,43 @@ test("every example gives a new cloud the newest release and TLS", (t) => {
       );
 });
 
-test("a cloud from before the record keeps Debian's release, clear text and its timers", (t) => {
+test("a cloud from before the record keeps Debian's release, clear text, its timers and its old rows", (t) => {
   for (const outputs of [{}, { firstValues: {} }])
     t.like(cloudIn(deployed(outputs), dev), {
       release: "2025.1",
-      security: { tls: "off", certificatesUntil: "2029-12" },
+      security: { tls: "off" },
+      housekeeping: { keepDeletedDays: 36500 },
       timeFactor: 1,
     });
 });
 
 test("an option that is removed goes back to what the cloud began with", (t) => {
-  const security = { tls: "off", certificatesUntil: "2027-05" };
+  const security = { tls: "off" };
   const first = cloudIn(EMPTY, { ...dev, release: "2025.1", security, lab: { slowMachine: true } });
   const state = deployed({ firstValues: firstValuesIn(first) });
   t.is(cloudIn(state, { ...dev, release: "2026.1" }).release, "2026.1");
   t.deepEqual(cloudIn(state, dev), first);
+});
+
+test("the hosts' certificates don't end, whatever the cloud began with", (t) => {
+  const recorded = { release: "2026.1", "security.certificatesUntil": "2029-01" };
+  for (const state of [EMPTY, deployed({}), deployed({ firstValues: recorded })])
+    t.is(cloudIn(state, dev).security.certificatesUntil, "2099-12");
+});
+
+test("a new cloud on bare metal has monitoring and encrypted OSDs, and a running one stays as it is", (t) => {
+  const { backup: _, monitoring: __, ...options } = readStackFile("examples/three-servers.yaml");
+  const running = deployed({ firstValues: { release: "2026.1", "security.tls": "required" } });
+  for (const [state, on] of [
+    [EMPTY, true],
+    [running, false],
+  ] as const)
+    t.like(cloudIn(state, options), {
+      safeDefaults: on,
+      monitoring: { enabled: on },
+      ceph: { encrypt: on },
+      housekeeping: { keepDeletedDays: 90 },
+    });
 });
 
 test("a lab can have the timers of real servers, also on a slow machine, and stays small", (t) => {

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { mock } from "node:test";
 import test from "ava";
 import type { Judged } from "../../components/core/rule";
-import { RULES, violations } from "../../components/guards/rules";
+import { RULES, rulesOf, violations } from "../../components/guards/rules";
 import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../../components/ha/haproxy/tls";
 import { tlsKey } from "../../components/secrets";
 import { issued } from "../../components/secrets/x509";
@@ -95,6 +95,22 @@ function endingIn(days: number, tls = "required"): Judged {
 
 const expired = readFileSync(path.join(__dirname, "../fixtures/tls/expired.pem"), "utf8");
 
+const careful = readStackFile("examples/three-servers.yaml");
+
+const withOptions = (changes: Options): Judged => ({
+  ...dev,
+  options: parsedCloud({ ...careful, ...changes }, "production"),
+});
+
+test("a stack can say none, and with safeDefaults it has to say something", (t) => {
+  t.deepEqual(broken(withOptions({ backup: "none", monitoring: { receivers: " None" } })), []);
+  const severities = (safeDefaults: boolean): string[] => {
+    const cloud = parsedCloud({ ...careful, backup: undefined, safeDefaults }, "production");
+    return violations({ ...dev, options: cloud }, rulesOf(cloud)).map(({ rule }) => rule.severity);
+  };
+  t.deepEqual([true, false].map(severities), [["mandatory"], ["advisory"]]);
+});
+
 const BROKEN: Readonly<Record<string, () => Judged>> = {
   "three-controllers": () => ({
     ...withCertificate(selfSigned(90)),
@@ -105,9 +121,12 @@ const BROKEN: Readonly<Record<string, () => Judged>> = {
   "monitors-spread copies-spread gateways-spread": () => together("ctl1", "ctl2", "ctl3"),
   "tls-outside-the-lab": () => ({ ...dev, lab: false }),
   "tls-for-keystone-alone": () => ({ ...dev, lab: false, hosts: dev.hosts.slice(0, 3) }),
-  "tls-between-hosts": () => endingIn(31, "used"),
+  "backups-or-none": () => withOptions({ backup: undefined }),
+  "alerts-or-none": () => withOptions({ monitoring: { enabled: true } }),
+  "operators-named": () => withOptions({ firewall: undefined }),
+  "tls-between-hosts": () => endingIn(10_000, "used"),
   "host-certificates-in-date": () => endingIn(-1),
-  "host-certificates-last": () => endingIn(29),
+  "host-certificates-last": () => endingIn(700),
   "certificate-in-date": () => withCertificate(expired),
   "certificate-lasts": () => withCertificate(fromAuthority(29)),
   "passphrase-outside-the-lab": () => ({

@@ -67,6 +67,8 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "release",
       "finalRelease",
       "backend",
+      "safeDefaults",
+      "consent",
       "highAvailability",
       "tls.acme.directory",
       "tls.acme.dns",

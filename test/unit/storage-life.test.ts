@@ -75,8 +75,11 @@ test("only the option moves hosts into racks, and the preview names them", (t) =
 
 test("replace-disk changes the path, or counts a new disk at the old one", (t) => {
   const host = { ...cloud().hosts.at(-1)!, disks: ["/dev/a", "/dev/b"] };
-  t.deepEqual(diskReplacement(host, "/dev/a", "/dev/c"), ["disks", ["/dev/c", "/dev/b"]]);
-  t.deepEqual(diskReplacement(host, "/dev/a"), ["replacedDisks", 1]);
+  t.deepEqual(diskReplacement(host, "/dev/a", "/dev/c"), [
+    ["replacedDisks", 1],
+    ["disks", ["/dev/c", "/dev/b"]],
+  ]);
+  t.deepEqual(diskReplacement(host, "/dev/a"), [["replacedDisks", 1]]);
   t.throws(() => diskReplacement(host, "/dev/c"), { message: /choose from \/dev\/a, \/dev\/b/ });
   t.throws(() => diskReplacement(cloud().hosts[0]!, undefined), { message: /no Ceph disks/ });
 });

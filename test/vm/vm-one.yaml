@@ -1,6 +1,7 @@
 # One host with all roles. support/suite.ts adds the hypervisor, the package sources and a certificate.
 config:
   openstack-ha:backend: libvirt
+  openstack-ha:safeDefaults: false
   openstack-ha:timeFactor: 20
   openstack-ha:networks:
     management: { cidr: 10.85.0.0/24 }

@@ -13,6 +13,9 @@ import { byNetwork } from "../../../components/config/layout";
 import { refuseBrokenSteps } from "../../../components/engine/extension-steps";
 import { Order } from "../../../components/engine/order";
 import { nextHistory } from "../../../components/release/history";
+import type { StepDocument } from "../../../components/core/document";
+import { judged, rulesOf, violations } from "../../../components/guards/rules";
+import { newCloudRefusals, secretRefusals } from "../verdict";
 import { Secrets } from "../../../components/secrets";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
@@ -45,8 +48,29 @@ export function checkedFiles(stack: string): Resolved | ConfigError {
   return new ConfigError(namesOf(stack), [...marks, ...others], source.file);
 }
 
-/** Which files a host has depends on its roles alone, so what a backend adds can stay blank. */
+/** The rules' findings, and what else `up` would refuse of a sound configuration. */
+export function verdictOf(cloud: Cloud): { errors: string[]; warnings: string[] } {
+  const found = violations(judged(cloud, documentsOf(blankContext(cloud))), rulesOf(cloud));
+  const of = (severity: string): string[] =>
+    found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
+  return {
+    errors: [...secretRefusals(cloud), ...newCloudRefusals(cloud), ...of("mandatory")],
+    warnings: of("advisory"),
+  };
+}
+
 function checkSteps(cloud: Cloud): void {
+  const context = blankContext(cloud);
+  refuseBrokenSteps(context);
+  if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
+  if (cloud.catalogue.rules.length === 0) return;
+  // Only whether the site's rules work.
+  const documents = documentsOf(context);
+  for (const { find } of cloud.catalogue.rules) find({ cloud, documents });
+}
+
+/** Which files a host has depends on its roles alone, so what a backend adds can stay blank. */
+function blankContext(cloud: Cloud): Context {
   const hosts: Context["hosts"] = cloud.hosts.map((host): Host => ({
     ...host,
     nics: byNetwork(() => ""),
@@ -55,20 +79,15 @@ function checkSteps(cloud: Cloud): void {
     fencing: { address: "", agent: "", parameters: {}, files: {} },
     up: [],
   }));
-  const context = { cloud, hosts } as Context;
-  refuseBrokenSteps(context);
-  if (Object.keys(cloud.config).length > 0) refuseUnusedOptions(cloud, iniFiles(context));
-  if (cloud.catalogue.rules.length > 0) tryRules(context);
+  return { cloud, hosts } as Context;
 }
 
-/** Only whether the site's rules work. What they find is for a preview to report. */
-function tryRules({ cloud, hosts }: Context): void {
+function documentsOf({ cloud, hosts }: Context): StepDocument[] {
   const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
   const journal = new Journal({ resources: [], pending: [] });
   const { steps } = new Order(
     { cloud, hosts, inCloud: {}, journal, secrets },
     nextHistory(cloud, undefined),
   );
-  const documents = steps.map(({ document }) => document);
-  for (const { find } of cloud.catalogue.rules) find({ cloud, documents });
+  return steps.map(({ document }) => document);
 }

@@ -49,7 +49,7 @@ export async function describeSite({
   draft.set(
     "monitoring",
     { enabled: true },
-    "Add who gets the alerts (docs/monitoring.md), and a place for backups (docs/backup.md).",
+    "A new cloud needs a place for backups (docs/backup.md) and a receiver of alerts (docs/monitoring.md), or the word none for each.",
   );
   draft.set("time", { enabled: true });
   const parts = {

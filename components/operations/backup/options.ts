@@ -47,7 +47,7 @@ const backup = z
       .describe("`./cloud restore` sets it: reinstalled controllers begin with this backup.")
       .optional(),
   })
-  .describe("Encrypted backups of the control plane. Default: none.");
+  .describe("Encrypted backups of the control plane, or the word `none`.");
 
 export const options = {
   blocks: { backup: backup.optional() },

@@ -65,7 +65,7 @@ const receiver = z.strictObject({
 const monitoring = z
   .strictObject({
     enabled: flag(false).describe(
-      "Whether the hosts have metrics. Default false, and true in what `init` writes outside a lab.",
+      "Whether the hosts have metrics. Default false, and true outside a lab with `safeDefaults`.",
     ),
     prometheus: flag(true).describe(
       "Whether the controllers run Prometheus, Alertmanager and the overview. Default true.",
@@ -78,7 +78,7 @@ const monitoring = z
     keepGiB: integer(1, 10240, 10).describe(
       "The most that they take on each controller. Default 10.",
     ),
-    receivers: z.array(receiver).describe("Who gets the alerts. Default none.").default([]),
+    receivers: z.array(receiver).describe("Who gets the alerts, or the word `none`.").default([]),
   })
   .describe("Metrics and alerts.");
 

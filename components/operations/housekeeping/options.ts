@@ -5,7 +5,7 @@ import type { ServiceOptions } from "../../config/service-options";
 const housekeeping = z
   .strictObject({
     keepDeletedDays: integer(1, 36500, 90).describe(
-      "Days for which the databases remember deleted servers, volumes, images and stacks. Nova's own usage reports end there, but not `./cloud usage`. Default 90.",
+      "Days for which the databases remember deleted servers, volumes, images and stacks. Nova's own usage reports end there, but not `./cloud usage`. Default 90. A cloud from before 0.5.0 keeps all until you set it.",
     ),
     logFileMiB: integer(1, 10240, 100).describe(
       "A log file of this size is rotated within the hour. Default 100.",

@@ -121,7 +121,9 @@ const ceph = z
     heartbeatGraceSeconds: integer(3, 120, 20).describe(
       "Seconds of silence until Ceph marks an OSD down and uses the other copies. Default 20 (Ceph's own): a busy disk can be silent for 10 s.",
     ),
-    encrypt: flag(false).describe("Whether new OSDs are encrypted with LUKS. Default false."),
+    encrypt: flag(false).describe(
+      "Whether new OSDs are encrypted with LUKS. Default false, and true on bare metal with `safeDefaults`.",
+    ),
     fastFailover: flag(false).describe(
       "Whether OSDs and clients give up on a silent peer or monitor sooner than Ceph's own settings do. Default false.",
     ),

@@ -106,6 +106,7 @@ export class Machines {
     return {
       ...options,
       backend: "inventory",
+      safeDefaults: false,
       // The lab's few rounds of a password's hash are refused on bare metal.
       keystone: {},
       lab: {},

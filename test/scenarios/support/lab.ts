@@ -59,7 +59,7 @@ export const until = (
 export async function need(changes: Options): Promise<void> {
   site.change(changes);
   if (site.isApplied) return;
-  const status = await site.up();
+  const status = await site.upWithConsent();
   if (status !== 0)
     throw new Error(`up with ${JSON.stringify(changes)} ended with ${String(status)}, see above`);
 }

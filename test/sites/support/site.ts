@@ -42,6 +42,18 @@ export class Site extends Scratch {
     return status;
   }
 
+  /** As an operator who means the change: consents to what a refusal names, and removes that afterwards. */
+  async upWithConsent(changes: Options = {}): Promise<number | null> {
+    const seen = this.console.length;
+    const status = await this.up(changes);
+    const asked = this.console.slice(seen).matchAll(/add "(.*)" to the option consent/g);
+    const consent = [...new Set([...asked].map(([, entry]) => entry))];
+    if (consent.length === 0) return status;
+    const consented = await this.up({ consent });
+    this.change({ consent: undefined });
+    return consented;
+  }
+
   async setSecret(name: string, value: string): Promise<void> {
     const { status, stderr } = await collect(
       "./cloud",

@@ -98,7 +98,12 @@ function leaves(option: JsonSchema, path: string): [string, JsonSchema][] {
 export function policiesTable(rules: readonly Rule[]): string {
   return table(
     ["Rule", "Severity", "Demand", "Why"],
-    rules.map(({ name, severity, demand, reason }) => [`\`${name}\``, severity, demand, reason]),
+    rules.map(({ name, safeDefault, severity, demand, reason }) => [
+      `\`${name}\``,
+      safeDefault ? "mandatory with `safeDefaults`" : severity,
+      demand,
+      reason,
+    ]),
   );
 }
 
