@@ -28,7 +28,7 @@ for (const name of ["inventory", "libvirt", "lab", "init"])
         const options = recorded.accepted(text);
         return options !== undefined && !isDeepStrictEqual(recorded.cloud(options), before);
       });
-      for (const { edit, text } of fc.sample(accepted, { seed: 112, numRuns: EDITS })) {
+      for (const { edit, text } of await fc.sample(accepted, { seed: 112, numRuns: EDITS })) {
         const found = await preview(withText(recorded, text)).then(losses, (error: unknown) => {
           const { message } = error as Error;
           if (!isRefusal(message) && !message.includes(". Fix: ")) throw error;
