@@ -57,16 +57,16 @@ export function checkSecurity(
       "remove it, and have that one signed afterwards",
     );
 
-  const hasRedfish = hosts.some(
-    ({ bmc }) => bmc && (bmc.protocol ?? inventory?.bmc.protocol) === "redfish",
+  const unpinned = hosts.find(
+    ({ bmc }) => bmc && !bmc.fingerprint && (bmc.protocol ?? inventory?.bmc.protocol) === "redfish",
   );
   if (inventory?.bmc.authority)
     read("inventory.bmc.authority", inventory.bmc.authority, texts, report);
-  else if (hasRedfish && security?.tls === "required")
+  else if (unpinned)
     warn(
-      "inventory.bmc.authority",
-      "is missing, so fencing sends the password to any server at a BMC's address",
-      "set the certificate of the BMCs' CA",
+      `hosts[${unpinned.index}].bmc.fingerprint`,
+      "is missing, so any machine at the BMC's address would get its password",
+      "run ./cloud host trust",
     );
 
   if (tls?.acme && (tls.name === undefined || isIPv4(tls.name)))

@@ -26,7 +26,6 @@ import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
 import { usesTls } from "../core/tls-stages";
 import { Batches } from "./batches";
-import { unverifiedLine } from "./bmc-trust";
 import { authorityRefusals, certificateKey, checkPair, plainAuthorities } from "./certificate";
 import { deadHosts, removalObjections } from "./dead-hosts";
 import { depart, departureObjections } from "./departures";
@@ -113,9 +112,7 @@ export class Guards {
     if (change) void pulumi.log.info(change.line);
     for (const line of [...life.lines, ...securityLines(cloud, this.state)])
       void pulumi.log.info(line);
-    const exposed = exposures(cloud, this.state).map(({ text }) => text);
-    for (const line of [unverifiedLine(cloud.hosts) ?? [], exposed].flat())
-      void pulumi.log.warn(line);
+    for (const { text } of exposures(cloud, this.state)) void pulumi.log.warn(text);
   }
 
   /** Names the batches, and judges the planned resources, and the steps by the rules. It connects to no host. */
