@@ -227,3 +227,16 @@ test.serial(
     );
   },
 );
+
+test.serial("a volume may name a zone that was made through the API", async (t) => {
+  const [me, admin] = [await member(), await site.admin()];
+  const { id } = await admin.post<Thing>("compute", "/os-aggregates", "aggregate", {
+    aggregate: { name: me.name, availability_zone: me.name },
+  });
+  t.teardown(() => admin.remove("compute", `/os-aggregates/${id}`));
+  const volume = await me.api.post<Thing>("volumev3", "/volumes", "volume", {
+    volume: { availability_zone: me.name, size: 1 },
+  });
+  t.truthy(await me.when("volumev3", `/volumes/${volume.id}`, "available"));
+  await me.api.remove("volumev3", `/volumes/${volume.id}`);
+});

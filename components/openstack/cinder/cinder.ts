@@ -22,7 +22,6 @@ import { tempest } from "./tempest";
 import { clusterOf } from "../../shared/ceph-client/cluster";
 import { BACKEND, cephBackends, volumeTypes } from "../../config/backends";
 import type { Cloud, HostConfig } from "../../config";
-import { zonesOf } from "../../config/groups";
 import { unfinished } from "./unfinished";
 import { usage } from "./usage";
 
@@ -143,7 +142,7 @@ export function cinderConf(
     ...keyManagerSections(cloud),
     DEFAULT: {
       // Clients name a server's zone for its volume. All volumes are in the zone nova, and attach in any.
-      ...(zonesOf(cloud).length > 0 && { allow_availability_zone_fallback: true }),
+      allow_availability_zone_fallback: true,
       // All volume services under one name: each may work on every volume.
       cluster: BACKEND,
       // Without a type, a volume would go to any backend.
@@ -171,6 +170,8 @@ export function cinderConf(
     oslo_messaging_notifications: { driver: "noop" },
     oslo_messaging_rabbit: rabbitSection(cloud),
     oslo_middleware: { enable_proxy_headers_parsing: true },
+    // Otherwise any role in a project, also reader, may change its volumes.
+    oslo_policy: { enforce_new_defaults: true },
     service_user: serviceUserSection(cloud, "cinder"),
   };
 }
