@@ -36,7 +36,7 @@ export const security = z
     ),
     lockoutMinutes: integer(1, 10080, 15).describe("For how long. Default 15."),
     failuresPerMinute: integer(1, 100000, 30).describe(
-      "Failed logins from one address at the public VIP, after which it has to wait. Default 30.",
+      "Failed logins from one address at the public VIP, after which only logins that worked before get through. One user gets a third of them. Default 30.",
     ),
     scratchPercent: integer(1, 90, 25).describe(
       "Percent of a system disk for each folder that users' requests fill, such as with converted images. Default 25.",

@@ -40,8 +40,19 @@ export interface Frontend {
   readonly anonymous?: true;
   /** For a server without a login of its own: HAProxy asks for the user admin, with this secret. */
   readonly password?: string;
-  /** Where users post passwords, as a regular expression, and the status of a wrong one. */
-  readonly login?: { readonly path: string; readonly refused: number };
+  /** Where users post passwords (components/ha/haproxy/logins.ts). */
+  readonly login?: {
+    /** A regular expression. */
+    readonly path: string;
+    /** The status of a wrong password. */
+    readonly refused: number;
+    /** HAProxy's samples that can name the user. */
+    readonly user?: readonly string[];
+    /** The sample with the password, if the body differs each time. */
+    readonly password?: string;
+  };
+  /** It takes S3's signatures and Swift's temporary URLs. HAProxy refuses what they don't cover. */
+  readonly signedUrls?: true;
   /** What Keystone's catalogue says of it. */
   readonly endpoint?: Endpoint;
   /** For clients that look for another type at the same port. */

@@ -5,7 +5,6 @@ import { grouped } from "../../components/util/text";
 import { plainSecret } from "../../components/secrets";
 import { named } from "../sites/support/site";
 import { keptServer, tenant } from "../support/kept";
-import { sleep } from "../support/lab";
 import { Member } from "../support/member";
 import { site } from "../upgrade/takeover";
 import { socketsOf } from "./support/sockets";
@@ -119,6 +118,6 @@ test.serial(
       ),
     );
     t.regex(audit.join(), /"outcome": "failure"/);
-    while ((await logIn("admin", adminPassword)) === 429) await sleep(5000);
+    t.is(await logIn("admin", adminPassword), 201);
   },
 );

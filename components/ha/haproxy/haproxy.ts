@@ -8,6 +8,7 @@ import { hostUrl } from "../../core/url";
 import { tlsSecrets, TRUST_CONTROLLERS } from "../../security/identities";
 import { offersTls } from "../../core/tls-stages";
 import { closedToUsers } from "./closed";
+import { LOGIN_COUNTERS, loginLimit, loginTables } from "./logins";
 import { metricsFrontend, operations } from "./operations";
 import { queueLimits, REFUSAL } from "./overload";
 import { section } from "./section";
@@ -16,17 +17,17 @@ import {
   binds,
   certificateFiles,
   INTERNAL_CERTIFICATE,
-  loginLimit,
   PUBLIC_CERTIFICATE,
   sorter,
   tellOfTls,
 } from "./tls";
 import { localPeer, noteWaiting, peers, PEERS_PORT } from "./waiting";
 
-/** Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
+/** Their paths sort before haproxy.cfg, so they are there when `haproxy -c` checks that file. */
 const AWAIT_WRITER = "/etc/haproxy/await-writer.lua";
+const CHECK_SIGNED = "/etc/haproxy/check-signed.lua";
 
-const FILES = ["/etc/haproxy/haproxy.cfg", PUBLIC_CERTIFICATE, AWAIT_WRITER];
+const FILES = ["/etc/haproxy/haproxy.cfg", PUBLIC_CERTIFICATE, AWAIT_WRITER, CHECK_SIGNED];
 const TLS_FILES = [INTERNAL_CERTIFICATE, TRUST_CONTROLLERS];
 
 /** HAProxy reloads when one of them changes. */
@@ -55,6 +56,12 @@ const REQUEST_IDS = [
 const RETRIES = [
   "http-request disable-l7-retry unless METH_GET",
   "retry-on conn-failure empty-response",
+];
+
+/** If the script fails, the variable stays unset. */
+const ONLY_SIGNED = [
+  "http-request lua.check-signed",
+  `http-request deny status 403 content-type application/xml string "<Error><Code>AccessDenied</Code><Message>The signature doesn't cover all headers of this request.</Message></Error>" unless { var(txn.all_signed) -m bool }`,
 ];
 
 /** It answers on its socket and serves what its configuration says. */
@@ -125,6 +132,7 @@ function haproxyFiles({ cloud, host, services }: Target): ServiceFiles {
       ),
     },
     [AWAIT_WRITER]: { content: scriptFile("haproxy/await-writer.lua") },
+    [CHECK_SIGNED]: { content: scriptFile("haproxy/check-signed.lua") },
     "/etc/haproxy/haproxy.cfg": {
       content: haproxyConf(cloud, host, services),
       group: "haproxy",
@@ -148,6 +156,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
           ]
         : []),
       ...sorter(cloud, frontend),
+      ...loginTables(cloud, frontend),
       listen(cloud, host, service, frontend, routes(cloud, services, frontend)),
       ...(frontend.transfers ? [transfers(cloud, host, service, frontend)] : []),
       ...(frontend.singleWriter
@@ -164,6 +173,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       ...localPeer(cloud, host),
       "log /dev/log local0",
       `lua-load ${AWAIT_WRITER}`,
+      `lua-load ${CHECK_SIGNED}`,
       `maxconn ${haproxy.maxconn}`,
       "stats socket /run/haproxy/admin.sock mode 660 level admin",
       "stats timeout 30s",
@@ -172,6 +182,7 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       ...(cloud.tls || offersTls(cloud) ? ["ssl-default-bind-options ssl-min-ver TLSv1.2"] : []),
       // The limits of public ports count connections, and one of HTTP/2 has a hundred requests at once.
       "tune.h2.fe.max-concurrent-streams 1",
+      LOGIN_COUNTERS,
     ]),
     section("defaults", [
       "log global",
@@ -232,6 +243,7 @@ function listen(
     ...tellOfTls(cloud, frontend),
     ...closedToUsers(cloud, frontend),
     ...loginLimit(cloud, frontend),
+    ...(frontend.signedUrls ? ONLY_SIGNED : []),
     // A pool's connections idle until they are needed; images and consoles take their time.
     ...(frontend.singleWriter || frontend.patient
       ? [

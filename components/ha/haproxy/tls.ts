@@ -6,9 +6,9 @@ import { vipUrl } from "../../core/url";
 import { identitySecret } from "../../security/identities";
 import { LOOPBACK, portAt } from "../../core/ports";
 import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
-import { fromUsers, proxyServer, section } from "./section";
+import { proxyServer, section } from "./section";
 
-/** HAProxy's part in TLS, and in the protection of logins. */
+/** HAProxy's part in TLS. */
 
 /** The public VIP's certificate and key. Its path sorts before haproxy.cfg, so it is there when `haproxy -c` checks that file. */
 export const PUBLIC_CERTIFICATE = "/etc/haproxy/certs/public.pem";
@@ -129,17 +129,5 @@ export function tellOfTls(cloud: Cloud, { mode, tlsPort, vips }: Frontend): stri
       ? ["http-request del-header '^(x[-_])?forwarded' -m reg"]
       : []),
     "http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]",
-  ];
-}
-
-/** Only failures count, so a whole office can log in from one address. */
-export function loginLimit(cloud: Cloud, frontend: Frontend): string[] {
-  const { login } = frontend;
-  if (!login || !usesTls(cloud)) return [];
-  return [
-    "stick-table type ip size 100k expire 2m store gpc0,gpc0_rate(1m)",
-    `http-request track-sc0 src if METH_POST { ${fromUsers(cloud, frontend)} } { path,url_dec -m reg '${login.path}' }`,
-    `http-request deny status 429 content-type text/plain string "Too many failed logins. Try again in a minute." hdr Retry-After 60 if { sc0_gpc0_rate ge ${cloud.security.failuresPerMinute} }`,
-    `http-response sc-inc-gpc0(0) if { status ${login.refused} }`,
   ];
 }

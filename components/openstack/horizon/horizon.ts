@@ -71,8 +71,13 @@ export const horizon: Service = {
       check: "/horizon/auth/login/",
       checkHost: "vip",
       tlsPort: 443,
-      // It shows the form again.
-      login: { path: "/auth/+(login|password)", refused: 200 },
+      login: {
+        path: "/auth/+(login|password)",
+        // It shows the form again.
+        refused: 200,
+        user: ["req.body_param(username)"],
+        password: "req.body_param(password)",
+      },
       costlyCheck: true,
       slots: ({ horizon }) => horizon.processes * horizon.threads,
     },

@@ -79,7 +79,13 @@ export const keystone: Service = {
       vips: ["internal", "public"],
       mode: "http",
       check: "/healthcheck",
-      login: { path: "/(auth/+tokens|password)/*$", refused: 401 },
+      login: {
+        path: "/(auth/+tokens|password)/*$",
+        refused: 401,
+        user: ["password.user.name", "password.user.id", "application_credential.id"].map(
+          (field) => `req.body,json_query($.auth.identity.${field})`,
+        ),
+      },
       slots: ({ keystone }) => keystone.processes * keystone.threads,
       anonymous: true,
       endpoint: { type: "identity", description: "OpenStack Identity", path: "/v3" },

@@ -59,6 +59,7 @@ export const objectStorage: Service = {
       vips: ["internal", "public"],
       mode: "http",
       patient: true,
+      signedUrls: true,
       unit: UNIT,
       check: HEALTH,
       endpoint: {
