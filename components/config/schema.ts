@@ -543,7 +543,7 @@ const firewall = z
       .array(addressRange)
       .meta({
         description:
-          "Addresses that reach Ceph's ports and no others, to mount Manila's shares. Default none.",
+          "Addresses that reach Ceph's ports and no others, to mount Manila's shares. With a share's key, they can take over all of Ceph. Default none.",
         examples: [["203.0.113.128/25"]],
       })
       .default([]),

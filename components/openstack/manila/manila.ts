@@ -8,6 +8,8 @@ import {
   callTimeout,
   databaseSection,
   keystoneUrl,
+  policyFile,
+  policyPath,
   rabbitSection,
   transportUrl,
 } from "../oslo";
@@ -18,6 +20,15 @@ const PORT = 8786;
 /** Of the backend and of its share type. */
 export const BACKEND = "cephfs";
 
+/** The calls that create or show a share's key. Any key of Ceph 18 can be forged into an administrator's (CVE-2025-30156). */
+const WITH_KEYS = [
+  "share:access_get_all",
+  "share:allow_access",
+  "share_access_rule:get",
+  "share_access_rule:index",
+  "share_access_rule:update",
+];
+
 const api = apiService({
   name: "manila",
   why: "API and scheduler are stateless",
@@ -27,6 +38,7 @@ const api = apiService({
   operations: {
     backup: { tables: ["manila.shares"] },
     purge: [{ account: "manila", command: "manila-manage db purge {days}" }],
+    notices: { script: "manila/notices.sh" },
   },
   tempest,
   packages: ["manila-api", "manila-scheduler"],
@@ -58,6 +70,8 @@ const api = apiService({
     notice: "a share that is created at that moment may end in an error",
     apiCallsMayFail: true,
   },
+  files: () =>
+    policyFile("manila", Object.fromEntries(WITH_KEYS.map((rule) => [rule, "role:admin"]))),
   schema: ["manila-manage db sync"],
   options: { namespaces: ["manila"] },
   conf: (cloud, host) => ({
@@ -85,6 +99,18 @@ export const manila: Service = {
   ...api,
   rare: true,
   unfinished,
+  impacts: [
+    ...api.impacts,
+    {
+      files: [policyPath("manila")],
+      how: "restarts",
+      what: "Manila's scheduler, with new rules for access",
+      turns: true,
+      notice:
+        "only administrators can create and read the keys of shares. Existing keys and mounted shares keep working",
+      apiCallsMayFail: true,
+    },
+  ],
   dashboard: ['OPENSTACK_MANILA_FEATURES = {"enabled_share_protocols": ["CephFS"]}'],
   inCeph: {
     application: "cephfs",

@@ -9,9 +9,10 @@ export const tempest: Tempest = {
       capability_create_share_from_snapshot_support: true,
       catalog_type: "sharev2",
       default_share_type_name: "cephfs",
-      enable_cephx_rules_for_protocols: "cephfs",
+      // Members get no keys.
+      enable_cephx_rules_for_protocols: "",
       enable_ip_rules_for_protocols: "",
-      enable_ro_access_level_for_protocols: "cephfs",
+      enable_ro_access_level_for_protocols: "",
       enable_protocols: "cephfs",
       // 2025.1 lacks the plugin's newest.
       max_api_microversion: "2.88",

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { Resolver } from "node:dns/promises";
-import type { Json } from "../../../components/access/openstack";
+import { eventually, type Json } from "../../../components/access/openstack";
 import { addressesOf } from "../../sites/support/site";
+import { send } from "./calls";
 import { site, until } from "./lab";
 import { guests, inServer, member, servers } from "./tenant";
 
@@ -89,15 +90,28 @@ export async function loadBalancer(name: string): Promise<Works> {
   };
 }
 
+/** Only an administrator gets one. */
+export async function shareKey(share: string, client: string): Promise<string> {
+  const admin = await site.admin();
+  const action = async (body: Json): Promise<Json> =>
+    JSON.parse(
+      (await send(admin, ["POST", "sharev2", `/shares/${share}/action`, body])).text,
+    ) as Json;
+  await action({ allow_access: { access_type: "cephx", access_to: client } });
+  return eventually("the share's key", 120, async () => {
+    const rules = (await action({ access_list: null })).access_list as Json[];
+    return (rules.find((each) => each.access_to === client)?.access_key as string) || undefined;
+  });
+}
+
 export async function emptyShare(
   name: string,
 ): Promise<Record<"client" | "key" | "location", string>> {
   const me = await member();
   const client = `${me.name}-${name}`;
   const { id } = await me.openstack(`share create --wait --name ${name} CEPHFS 1`);
-  const access = await me.openstack(`share access create --wait ${id} cephx ${client}`);
   const [location] = (await me.openstack(`share export location list ${id}`)) as unknown as Json[];
-  return { client, key: String(access.access_key), location: String(location!.Path) };
+  return { client, key: await shareKey(id, client), location: String(location!.Path) };
 }
 
 /** With a file. Its key opens no other path. */
