@@ -166,6 +166,9 @@ export function daemonCommand(
   ].join(" ");
 }
 
+/** A rule for `policyFile`. */
+export const PROJECT_MEMBER = "role:member and project_id:%(project_id)s";
+
 /** Rules in place of a service's own, in the folder that oslo.policy reads. */
 export function policyFile(name: string, rules: Readonly<Record<string, string>>): ServiceFiles {
   const content = lines(...Object.entries(rules).map(([rule, who]) => `"${rule}": "${who}"`));

@@ -7,6 +7,9 @@ import {
   callTimeout,
   coordinationSection,
   databaseSection,
+  PROJECT_MEMBER,
+  policyFile,
+  policyPath,
   rabbitSection,
   transportUrl,
 } from "../oslo";
@@ -67,8 +70,14 @@ const api = apiService({
       mode: "0600",
     },
     [WITH_LOCKS]: { content: lines("[Service]", `EnvironmentFile=${LOCKS}`) },
+    // Designate lets readers accept a zone, and shows them the key with which another project takes theirs.
+    ...policyFile("designate", {
+      create_zone_transfer_accept:
+        "role:member and (project_id:%(target_project_id)s or None:%(target_project_id)s)",
+      get_zone_transfer_request_detailed: `role:admin or (${PROJECT_MEMBER})`,
+    }),
   }),
-  paths: [LOCKS],
+  paths: [LOCKS, policyPath("designate")],
   schema: ["designate-manage database sync"],
   check: (cloud, host) => ({
     address: host.addresses.management,

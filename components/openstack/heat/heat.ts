@@ -12,6 +12,9 @@ import {
   authtokenSection,
   databaseSection,
   keystoneUrl,
+  PROJECT_MEMBER,
+  policyFile,
+  policyPath,
   rabbitSection,
   transportUrl,
 } from "../oslo";
@@ -102,16 +105,19 @@ const service = apiService({
       }).filter(([key]) => !key.startsWith("project_")),
     ),
   }),
-  files: (cloud): ServiceFiles =>
-    cloud.tls?.authority
-      ? {
-          [AUTHORITY]: {
-            content:
-              (offersTls(cloud) ? trustText(cloud, "controllers") : "") + cloud.tls.authority,
-          },
-        }
-      : {},
-  paths: [AUTHORITY],
+  files: (cloud): ServiceFiles => ({
+    // Heat opens both to readers. A check changes a stack's state, and a signal can add or delete servers.
+    ...policyFile("heat", {
+      "actions:check": PROJECT_MEMBER,
+      "resource:signal": `(${PROJECT_MEMBER}) or (role:heat_stack_user and project_id:%(project_id)s)`,
+    }),
+    ...(cloud.tls?.authority && {
+      [AUTHORITY]: {
+        content: (offersTls(cloud) ? trustText(cloud, "controllers") : "") + cloud.tls.authority,
+      },
+    }),
+  }),
+  paths: [AUTHORITY, policyPath("heat")],
   directories: { "/var/lib/heat/tmp": { owner: "heat", group: "heat", mode: "0750" } },
   schema: ["heat-manage db_sync"],
 });
