@@ -30,14 +30,17 @@ const COMMENT_WORKFLOW = ".github/workflows/preview-comment.yml";
 
 /** Texts by path. @param found Options of the site's own servers, instead of an example. */
 export function projectFiles(site: Site, found?: string): Record<string, string> {
+  const forStack = (workflow: string): string =>
+    read(workflow).replace(/stack: \[.*\]/g, `stack: ["${site.stack}"]`);
   return {
     "Pulumi.yaml": stringify({ name: site.name }) + read("cli/templates/project.yaml"),
     [`Pulumi.${site.stack}.yaml`]: stackFile(site, found),
     "index.ts": read("cli/templates/index.ts"),
     "tsconfig.json": read("cli/templates/typescript.json"),
     cloud: read("cli/templates/cloud"),
-    [WORKFLOW]: read(WORKFLOW).replace(/stack: \[.*\]/, `stack: ["${site.stack}"]`),
+    [WORKFLOW]: forStack(WORKFLOW),
     [COMMENT_WORKFLOW]: read(COMMENT_WORKFLOW),
+    ".github/workflows/update.yml": forStack("cli/templates/update.yml"),
     ...(site.backend === "inventory" && !found ? { [CERTIFICATE]: read(CERTIFICATE) } : {}),
   };
 }

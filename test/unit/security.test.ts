@@ -165,6 +165,7 @@ test("a running cloud takes one finished step at a time", (t) => {
 test("workflows name their actions by commit", (t) => {
   const texts = fs
     .readdirSync(".github/workflows")
-    .map((name) => fs.readFileSync(`.github/workflows/${name}`, "utf8"));
+    .map((name) => fs.readFileSync(`.github/workflows/${name}`, "utf8"))
+    .concat(fs.readFileSync("cli/templates/update.yml", "utf8"));
   for (const line of texts.join("").match(/uses: .*/g)!) t.regex(line, /@[0-9a-f]{40} # v/);
 });
