@@ -51,7 +51,9 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
         patched: scriptFile("lib/patched.py"),
         patched_packages: hasEnvironment(cloud)
           ? []
-          : ["python3-neutron", "python3-nova", "python3-octavia"],
+          : "cinder glance keystone keystonemiddleware neutron nova octavia pymysql"
+              .split(" ")
+              .map((name) => `python3-${name}`),
         services,
       });
       return { host, lines, update: hostUpdate(running, lines) };

@@ -15,6 +15,7 @@ import { type Host, withMachine } from "../core/host";
 import type { SharedTexts } from "./shared-texts";
 import { supervised } from "./supervisor";
 import type { Journal } from "../core/journal";
+import { PATCHES } from "../release/patches";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */
 
@@ -133,7 +134,11 @@ function joinedScripts(): string {
       (name) => here("644", `/usr/local/lib/openstack-ha/${name}`, name),
     ),
     here("644", FREEZE, "freeze.py"),
+    // Each before those that import it.
+    here("644", `${PYTHON_PATH}/after_import.py`, "after_import.py"),
+    ...PATCHES.map(({ name }) => here("644", `${PYTHON_PATH}/${name}.py`, `patches/${name}.py`)),
     here("644", `${PYTHON_PATH}/sitecustomize.py`, "sitecustomize.py"),
+    here("644", "/usr/local/lib/python3.13/dist-packages/openstack_ha.pth", "openstack_ha.pth"),
     here("755", PATCHED, "patched.py"),
     here("755", DISCONNECT, "disconnect.py"),
     here("755", RUNNER, "step.py"),

@@ -16,6 +16,7 @@ import {
   tcp,
 } from "../core/service";
 import { checksPatches, commandFiles } from "../release/environment";
+import { patchLines } from "../release/patches";
 import { others } from "../secrets/versions";
 import { identityFile } from "../security/identities";
 import { listenAddress } from "../core/ports";
@@ -159,6 +160,7 @@ export function apiService(args: ApiServiceArgs): Service {
       (pair) => `Environment=${pair.join("=")}`,
     ),
     ...(args.unitOptions ?? []),
+    ...patchLines(cloud, unit, "apis"),
   ];
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({

@@ -195,6 +195,7 @@ export function callTimeout({ timeFactor }: Cloud): Section {
 /** Quorum queues for everything, and streams for what goes to all. */
 export function rabbitSection(cloud: Cloud): Section {
   return {
+    // Without ssl_enforce_hostname_verification: kombu would expect the first broker's name of all others, and never fail over.
     ...(usesTls(cloud) && { ssl: true, ssl_ca_file: TRUST_CONTROLLERS }),
     kombu_reconnect_delay: 0.5,
     // Streams are read with a limit or not at all.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Fail if what we patch in Nova, Neutron or Octavia has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
+"""Fail if what we patch in OpenStack has changed. Usage: patched.py SITE_PACKAGES [PATCH...]
 
 A patch of something that was renamed would do nothing, and its protection would be gone. This reads the sources, and imports nothing.
 By default, it checks the patches of the packages that are there. docs/patches.md says what each is for.
@@ -117,9 +117,59 @@ RELIES_ON = {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],
         "neutron/agent/metadata/driver_base.py": ["self.HEADER_CONFIG_TEMPLATE"],
     },
+    # Those of scripts/lib/patches name nothing that upstream's fix changes, so that they hold back no version that has it.
+    "access_rules": {
+        "keystonemiddleware/auth_token/__init__.py": ["def _path_matches(request_path, path_pattern)", "_path_matches(request.path, path)"],
+    },
+    "cinder_initiator": {
+        "cinder/volume/targets/lio.py": [
+            "class LioAdm(",
+            "def initialize_connection(self, volume, connector)",
+            "def terminate_connection(self, volume, connector, **kwargs)",
+        ],
+    },
+    "cinder_messages": {
+        "cinder/message/api.py": ["def get_all(self, context, filters=None,"],
+        "cinder/api/v3/messages.py": ["self.message_api.get_all(context, filters=filters,"],
+    },
+    "glance_owner": {
+        "glance/api/v2/images.py": ["def _do_add(self, req, image, api_pol, change)", "'_do_%s' % change['op']"],
+    },
+    "horizon_openrc": {
+        "horizon/templatetags/shellfilter.py": ["def shellfilter(value)", "import safestring"],
+        "openstack_dashboard/dashboards/project/api_access/templates/api_access/openrc.sh.template": ['="{{ tenant_name|shellfilter }}"'],
+    },
+    "keystone_credentials": {
+        "keystone/api/_shared/delegation.py": ["def is_delegated_method(token)"],
+        "keystone/common/rbac_enforcer/enforcer.py": [
+            "def _enforce(self, credentials, action,",
+            "._enforce(credentials=ctxt, action=action,",
+            "def _extract_policy_check_credentials()",
+        ],
+    },
+    "keystone_ec2": {
+        "keystone/api/_shared/EC2_S3_Resource.py": ["self._check_signature(cred_data, credentials)", "'app_cred_id': loaded.get("],
+        "keystone/api/ec2tokens.py": ["class EC2TokensResource("],
+        "keystone/api/s3tokens.py": ["class S3Resource("],
+    },
+    "keystone_requests": {
+        "keystone/server/flask/request_processing/middleware/auth_context.py": [
+            "class AuthContextMiddleware(",
+            "def process_request(self, request)",
+        ],
+        "keystone/common/cache/_context_cache.py": ["oslo_context.get_current()"],
+    },
+    "nova_reimage": {
+        "nova/compute/api.py": ["def rebuild(self, context, instance,", "reimage_boot_volume=False"],
+        "nova/api/openstack/compute/servers.py": ["self.compute_api.rebuild(", "kwargs['reimage_boot_volume'] = True"],
+    },
+    "pymysql_tls": {
+        "pymysql/connections.py": ["def _request_authentication(self)", "self._request_authentication()", "self.ssl = False"],
+        "pymysql/constants/CR.py": ["CR_SSL_CONNECTION_ERROR"],
+    },
 }
 # Later releases don't need them.
-ONLY_FOR_DEBIANS = {"ceph_snapshots"}
+ONLY_FOR_DEBIANS = {"access_rules", "ceph_snapshots", "cinder_initiator", "cinder_messages", "pymysql_tls"}
 
 
 def patches_for(site: str) -> list[str]:

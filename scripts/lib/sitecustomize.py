@@ -1,20 +1,21 @@
-"""Keep the failure of one TLS connection from ending another. Each of OpenStack's daemons imports this at its start.
+"""Each of OpenStack's daemons imports this at its start. It loads the security patches that the daemon's unit names.
 
-After a failed system call, Python leaves an entry in OpenSSL's error queue, which a thread's connections share. The next one that has to
-wait then gets that error: a restart of RabbitMQ would break a query of the database (https://github.com/python/cpython/issues/148594).
+It also keeps the failure of one TLS connection from ending another. After a failed system call, Python leaves an entry in OpenSSL's error
+queue, which a thread's connections share. The next one that has to wait then gets that error: a restart of RabbitMQ would break a query of
+the database (https://github.com/python/cpython/issues/148594).
 """
 
 from __future__ import annotations
 
+import os
 import sys
-from importlib.machinery import PathFinder
+
+from after_import import after_import
 
 # Without an import of typing, which would slow down each program that a daemon runs.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from importlib.machinery import ModuleSpec
-    from types import ModuleType
     from typing import Any
 
 
@@ -33,24 +34,15 @@ def clearing(method: Callable[..., Any], waits: tuple[type[OSError], ...]) -> Ca
     return call
 
 
-class Finder:
-    """Patches ssl whenever it is imported. An import from here would come before eventlet's patches, and break them."""
-
-    @staticmethod
-    def find_spec(name: str, *_: Any) -> ModuleSpec | None:
-        spec = PathFinder.find_spec(name) if name == "ssl" else None
-        if spec is None:
-            return None
-        loader: Any = spec.loader
-        load = loader.exec_module
-
-        def load_patched(ssl: ModuleType) -> None:
-            load(ssl)
-            for each in ("do_handshake", "read", "send", "unwrap", "write"):
-                setattr(ssl.SSLSocket, each, clearing(getattr(ssl.SSLSocket, each), (ssl.SSLWantReadError, ssl.SSLWantWriteError)))
-
-        loader.exec_module = load_patched
-        return spec
+@after_import("ssl")
+def clear_errors(ssl: Any) -> None:
+    for each in ("do_handshake", "read", "send", "unwrap", "write"):
+        setattr(ssl.SSLSocket, each, clearing(getattr(ssl.SSLSocket, each), (ssl.SSLWantReadError, ssl.SSLWantWriteError)))
 
 
-sys.meta_path.insert(0, Finder)
+for name in filter(None, os.getenv("OPENSTACK_HA_PATCHES", "").split(",")):
+    try:
+        __import__(name)
+    except Exception as error:
+        # Python would report the error, and go on without the patch.
+        sys.exit(f"expected the patch {name} to load, got {error!r}. Fix: run ./cloud drift --repair")

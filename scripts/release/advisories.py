@@ -1,26 +1,68 @@
-"""The advisories that PyPI has for versions of packages. It takes them from OSV, which has those of GitHub and of Python's own database."""
+"""The advisories for versions of packages: those of advisories.toml, and those that PyPI takes from OSV.
+
+Usage: advisories.py LOCK_FILE... It prints advisories.toml as JSON, and says which of them Debian and those files have.
+"""
 
 import base64
 import json
+import operator
 import os
 import re
+import sys
+import tomllib
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
+from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.error import HTTPError
 from urllib.parse import unquote_to_bytes, urlsplit
 
+PIN = re.compile(r"^([\w.-]+)==([^\s;]+)", re.MULTILINE)
+COMPARE = {"<": operator.lt, "<=": operator.le, "==": operator.eq, ">=": operator.ge}
+SHIPPED: dict[str, Any] = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+DEBIAN: dict[str, str] = SHIPPED.pop("debian")
+
 
 class Advisory(NamedTuple):
     package: str
-    # Its CVE, if it has one.
+    # Its name in advisories.toml, or else its CVE if it has one.
     name: str
     fixed_in: tuple[str, ...]
 
 
 class UnreachedError(Exception):
     """A mirror may have the packages without their advisories."""
+
+
+def numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
+def within(version: str, ranges: str) -> bool:
+    def holds(limit: str) -> bool:
+        sign = limit.rstrip("0123456789.")
+        return bool(COMPARE[sign](numbers(version), numbers(limit)))
+
+    return any(all(map(holds, each.split())) for each in ranges.split(","))
+
+
+def affected(entry: Any, versions: dict[str, str]) -> list[str]:
+    """The packages that have this advisory of advisories.toml."""
+    return [name for name, ranges in entry["affects"].items() if name in versions and within(versions[name], ranges)]
+
+
+def left_open(versions: dict[str, str], listed_by_pypi: set[Advisory], patched: list[str]) -> set[Advisory]:
+    """Those of a lock file that neither openstack-ha nor the site's patches close."""
+    found = {each for each in listed_by_pypi if each.name not in patched}
+    for name, entry in SHIPPED.items():
+        cves = entry.get("cves", [name])
+        has_verdict = ("closed" in entry or "unreachable" in entry) and not entry.get("only_debian")
+        for package in affected(entry, versions):
+            found = {each for each in found if each.package != package or each.name not in cves}
+            if not has_verdict and not set(cves) <= set(patched):
+                found.add(Advisory(package, name, tuple(re.findall(r"<([\d.]+)", entry["affects"][package]))))
+    return found
 
 
 def request_for(path: str) -> urllib.request.Request:
@@ -64,3 +106,16 @@ def advisories(versions: dict[str, str]) -> set[Advisory]:
     found = of_version(*pins[0]) if pins else set()
     with ThreadPoolExecutor(8) as pool:
         return found.union(*pool.map(lambda pin: of_version(*pin), pins[1:]))
+
+
+def main(*files: str) -> None:
+    # Ceph is Debian's in each release.
+    locks = {Path(file).stem: {"ceph": DEBIAN["ceph"], **dict(PIN.findall(Path(file).read_text(encoding="utf-8")))} for file in files}
+    for entry in SHIPPED.values():
+        entry["in"] = {name: bool(affected(entry, versions)) for name, versions in locks.items()}
+        entry["in"]["debian"] = "debian" not in entry and bool(affected(entry, DEBIAN))
+    print(json.dumps({"advisories": SHIPPED, "debian": DEBIAN}))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

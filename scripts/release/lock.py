@@ -11,16 +11,15 @@ from collections.abc import Callable
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from advisories import Advisory, UnreachedError, advisories  # noqa: E402
+from advisories import PIN, Advisory, UnreachedError, advisories, left_open, numbers  # noqa: E402
 from fixes import concerns, try_fix  # noqa: E402
 from installer import HERE, uv_pip  # noqa: E402
 
-PIN = re.compile(r"^([\w.-]+)==([^\s;]+)", re.MULTILINE)
 LEAST = re.compile(r"^([\w.-]+)>=(\d[\w.]*)", re.MULTILINE)
 # Data, with a date for a version.
 DATED = {"certifi", "pytz", "tzdata"}
 # Those of scripts/lib/patched.py.
-PATCHED = ("neutron", "nova", "octavia")
+PATCHED = ("glance", "horizon", "keystone", "neutron", "nova", "octavia")
 
 # A name and a version.
 Least = list[tuple[str, str]]
@@ -30,10 +29,6 @@ Least = list[tuple[str, str]]
 def warn(text: str) -> None:
     """Print it once."""
     print(f"warning: {text}", file=sys.stderr)
-
-
-def numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", version)]
 
 
 def fixes_of(lock: str, services: set[str], least: Least) -> list[str]:
@@ -97,10 +92,10 @@ def first_fix(advisory: Advisory, version: str) -> Least:
     return [(advisory.package, min(later, key=numbers))] if later else []
 
 
-def with_advisories(lock: str, resolving: Callable[[Least], str], patched: list[str]) -> str:
+def with_advisories(lock: str, resolving: Callable[[Least], str], ask: Callable[[dict[str, str]], set[Advisory]]) -> str:
     """Raise each package to the first version that closes its advisories, if the others allow that. Comments name the rest."""
     versions = dict(PIN.findall(lock))
-    found = advisories(versions)
+    found = ask(versions)
     least: Least = []
     for fix in sorted({fix for each in found for fix in first_fix(each, versions[each.package])}):
         try:
@@ -110,8 +105,8 @@ def with_advisories(lock: str, resolving: Callable[[Least], str], patched: list[
             warn(f"{fix[0]} {fix[1]} has a fix, and doesn't fit this release's other packages")
     now = dict(PIN.findall(lock))
     changed = {name: version for name, version in now.items() if versions.get(name) != version}
-    left = {each for each in found if each.package in now and each.package not in changed} | advisories(changed)
-    lines = sorted(f"{each.package} {now[each.package]} has {each.name}" for each in left if each.name not in patched)
+    left = {each for each in found if each.package in now and each.package not in changed} | ask(changed)
+    lines = sorted(f"{each.package} {now[each.package]} has {each.name}" for each in left)
     for line in lines:
         warn(f'{line}. Fix: see "Carry a patch" in docs/updates.md')
     return "".join(f"# Open: {line}\n" for line in lines) + lock
@@ -139,10 +134,10 @@ def brought_up_to_date(lock: str, wanted: str, options: list[str], patches: tupl
         newest = resolving([])
         warn("OpenStack's packages move to today's versions: the lock file needs some that the index didn't have at the given time")
     try:
-        return with_advisories(newest, resolving, patched)
+        return with_advisories(newest, resolving, lambda versions: left_open(versions, advisories(versions), patched))
     except UnreachedError as error:
-        warn(f"OpenStack's packages were not checked against advisories: {error}. Fix: read https://security.openstack.org/")
-        return f"# Not checked against advisories.\n{newest}"
+        warn(f"OpenStack's packages were not checked against PyPI's advisories: {error}. Fix: read https://security.openstack.org/")
+    return "# Not checked against advisories.\n" + with_advisories(newest, resolving, lambda versions: left_open(versions, set(), patched))
 
 
 def main() -> None:

@@ -17,6 +17,7 @@ import { jsonSchema } from "../../components/config/schema";
 import { topologySvg } from "../../components/access/topology";
 import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
+import { advisoryTables } from "./support/advisories";
 import { effectsOfOptions } from "./support/effects";
 import { formerTables } from "./support/former";
 import { meaningsIn, meaningTables } from "./support/meanings";
@@ -86,6 +87,11 @@ test("the table of docs/policies.md is that of the policy pack", (t) => {
 
 test("docs/changes.md lists the changes that are refused or need consent", (t) => {
   isCurrent(t, "docs/changes.md", withSections(read("docs/changes.md"), meaningTables()));
+});
+
+test("docs/advisories.md lists those of advisories.toml", (t) => {
+  const file = "docs/advisories.md";
+  isCurrent(t, file, withSections(read(file), advisoryTables()));
 });
 
 test("docs/alerts.md describes the alerts", (t) => {

@@ -33,7 +33,8 @@ function isPatch(file: string): boolean {
   const text = read(file);
   if (/sed -i.*(?:-packages|\.py\b|time\.sleep)|\bsite \/ "\S+\.py"/.test(text)) return true;
   if (!file.endsWith(".py")) return false;
-  if (text.includes("sys.meta_path")) return true;
+  if (file.endsWith("/after_import.py")) return false;
+  if (/sys\.meta_path|@after_import/.test(text)) return true;
   const imports =
     /^from (?:barbican|cinder|designate|glance|heat|horizon|keystone|manila|neutron|nova|octavia|oslo|placement)\S* import ([\w, ]+)/gm;
   const names = [...text.matchAll(imports)].flatMap(([, list]) => list!.trim().split(", "));
@@ -85,6 +86,7 @@ for (const release of RELEASES) {
       physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
       services: ["barbican", "octavia"],
       octavia: { amphora: true },
+      volumeBackends: [{ name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" }],
     });
     const checked = stepsOf(plan)
       .flatMap(({ stdin }) => [...stdin.matchAll(/ExecStartPre=\S+patched\.py \S+ ([\w -]+)/g)])

@@ -4,6 +4,7 @@ import { type Check, withParams } from "../../core/document";
 import { type IniSections, lines, osloValues, secret, unitPath } from "../../util/render";
 import { inClear, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
 import { programPath } from "../../release/environment";
+import { patchLines } from "../../release/patches";
 import { boundedFolder, trusting } from "../../security/sandbox";
 import { CONVERSION } from "../cinder/cinder";
 import { daemonUnit } from "../oslo";
@@ -124,7 +125,15 @@ function files({ cloud, host }: Target): ServiceFiles {
           mode: "0640",
           group: "cinder",
         },
-        [unitPath(UNIT)]: { content: daemonUnit(UNIT, "cinder", command, ...trusting(cloud)) },
+        [unitPath(UNIT)]: {
+          content: daemonUnit(
+            UNIT,
+            "cinder",
+            command,
+            ...trusting(cloud),
+            ...patchLines(cloud, "cinder-backends"),
+          ),
+        },
         ...(!cloud.ceph.enabled && boundedFolder(cloud, UNIT, CONVERSION, "cinder")),
       }),
   };

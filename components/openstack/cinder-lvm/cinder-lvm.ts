@@ -16,6 +16,7 @@ import {
   LOCK_FOLDER,
 } from "../cinder/cinder";
 import { programPath } from "../../release/environment";
+import { patchLines } from "../../release/patches";
 import { accountSection, daemonUnit, keystoneUrl } from "../oslo";
 
 const NAME = "cinder-lvm";
@@ -99,7 +100,15 @@ function files(cloud: Cloud, host: HostConfig): ServiceFiles {
   return {
     [CINDER_CONF]: { content: conf, mode: "0640", group: "cinder", options: CINDER_OPTIONS },
     [CONF]: { content: backendSections(backends, host.name), mode: "0640", group: "cinder" },
-    [unitPath(NAME)]: { content: daemonUnit(NAME, "cinder", command, ...trusting(cloud)) },
+    [unitPath(NAME)]: {
+      content: daemonUnit(
+        NAME,
+        "cinder",
+        command,
+        ...trusting(cloud),
+        ...patchLines(cloud, "cinder-lvm"),
+      ),
+    },
     ...(!isBounded && boundedFolder(cloud, NAME, CONVERSION, "cinder")),
   };
 }

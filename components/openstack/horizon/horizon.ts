@@ -5,6 +5,7 @@ import type { Host } from "../../core/host";
 import { dropInPath, lines, secret } from "../../util/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { hasEnvironment, prefix } from "../../release/environment";
+import { patchLines } from "../../release/patches";
 import { others } from "../../secrets/versions";
 import { PYTHON_TRUST, TRUST_CONTROLLERS } from "../../security/identities";
 import { listenAddress } from "../../core/ports";
@@ -106,7 +107,6 @@ export const horizon: Service = {
           ...horizonFiles(target.cloud, target.host, target.services),
           ...manageFile(target.cloud),
         },
-        ...(!offersTls(target.cloud) && { absent: [dropInPath("apache2")] }),
         // Debian's own sites listen everywhere, or on another path.
         directories: { "/etc/apache2/sites-enabled": { purge: true } },
       }),
@@ -143,16 +143,15 @@ function horizonFiles(
       },
     }),
     "/etc/apache2/ports.conf": { content: lines(`Listen ${listenAddress(cloud, host)}:${PORT}`) },
-    ...(offersTls(cloud) && {
-      [dropInPath("apache2")]: {
-        content: lines(
-          "[Service]",
-          "RuntimeDirectory=apache2 lock/apache2",
-          SITECUSTOMIZE,
-          ...sandbox(cloud, "apache2", "/var/lib/openstack-dashboard", "/run/lock"),
-        ),
-      },
-    }),
+    [dropInPath("apache2")]: {
+      content: lines(
+        "[Service]",
+        ...(offersTls(cloud) ? ["RuntimeDirectory=apache2 lock/apache2"] : []),
+        SITECUSTOMIZE,
+        ...patchLines(cloud, "apache2"),
+        ...sandbox(cloud, "apache2", "/var/lib/openstack-dashboard", "/run/lock"),
+      ),
+    },
     "/etc/apache2/sites-enabled/openstack-ha.conf": { content: site(cloud, services) },
   };
 }

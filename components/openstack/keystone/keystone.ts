@@ -5,6 +5,7 @@ import { dropInPath, type IniSections } from "../../util/render";
 import { noticed } from "../../core/operations";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { commandFiles } from "../../release/environment";
+import { patchLines } from "../../release/patches";
 import { versionOf } from "../../secrets/versions";
 import { listenAddress } from "../../core/ports";
 import { sandbox } from "../../security/sandbox";
@@ -197,6 +198,7 @@ function keystoneFiles(cloud: Cloud, host: Pick<Host, "addresses" | "name">): Se
         PORT,
         `${CONF}/keystone-uwsgi.ini`,
         ...sandbox(cloud, "keystone"),
+        ...patchLines(cloud, "keystone", "apis"),
         ...environmentLine(cloud),
       ),
     },

@@ -6,6 +6,7 @@ import { localUrl } from "../../core/url";
 import { sandbox } from "../../security/sandbox";
 import { KEYSTONE_PORT, SITECUSTOMIZE } from "../oslo";
 import { apacheConf, AUTHORITY, DISCOVERED, discoveryUrl, loginPaths, PORT, UNIT } from "./apache";
+import { patchLines } from "../../release/patches";
 
 const CONF = "/etc/keystone/openid-apache.conf";
 const FILES = [AUTHORITY, CONF, "/etc/keystone/keystone.conf", unitPath(UNIT)];
@@ -95,6 +96,7 @@ function files(cloud: Cloud, host: HostConfig): ServiceFiles {
         // For QUOTED.apache.
         "Environment=NOTHING= LANG=C.UTF-8",
         SITECUSTOMIZE,
+        ...patchLines(cloud, "keystone", "apis"),
         ...sandbox(cloud, "keystone"),
       ),
     },
