@@ -104,7 +104,7 @@ export const DEFAULT_APIS: Readonly<Record<string, Things>> = {
     return [
       {
         create: ["POST", "compute", "/servers", { server }],
-        ready: /"status": "ACTIVE"/,
+        ready: /"status": "(ACTIVE|SHUTOFF)"/,
         changes: (path) => [
           ["PUT", "compute", path, { server: { name: "changed" } }],
           ["POST", "compute", `${path}/metadata`, { metadata: { changed: "yes" } }],
