@@ -279,7 +279,11 @@ export const MEANINGS: Meanings = {
   timeouts: restarts("short"),
   firewall: {
     ...needsConsent("operators", "everybody with a route reaches SSH and the internal APIs", also(removed, "if it is the last one", (_, __, { firewall }) => firewall.operators.length === 0)),
-    ...harmless("shareClients trusted"),
+    ...needsConsent("shareClients", "whatever has a key of Ceph there can read all volumes", {
+      text: "to add an address",
+      holds: ({ was }) => was === undefined,
+    }),
+    ...harmless("trusted"),
   },
   security: {
     ...guarded("tls generation rotation", SECURITY),
