@@ -121,6 +121,7 @@ for (const service of APIS)
     t.true(Object.keys(member).length > Object.keys(other).length);
   });
 
+// CVE-2025-30156 and CVE-2026-50152 need such a key.
 test.serial("manila: no tenant passes a rule for a call that creates or shows a Ceph key", (t) => {
   t.timeout(300_000);
   const rules = Object.keys(passedIn("manila").member);

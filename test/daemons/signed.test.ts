@@ -11,6 +11,7 @@ const support = (name: string): string =>
 
 type Results = Record<"meant" | "not meant", Record<string, string>>;
 
+// CVE-2026-54330.
 test("a URL for one upload permits only that upload", async (t) => {
   t.timeout(900_000);
   const image = await plannedImage(await newCloud("object-storage"), "ctl1");
