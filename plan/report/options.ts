@@ -59,8 +59,9 @@ function onlyOptions(path: Path, value: unknown): unknown {
 function differences(path: Path, before: unknown, after: unknown): OptionChange[] {
   if (isDeepStrictEqual(before, after)) return [];
   const [was, is] = [before, after].map(partsOf);
-  if (!was || !is) return [{ path, before, after }];
   const isList = Array.isArray(before ?? after);
+  const empty = isList ? [] : undefined;
+  if (!was || !is) return [{ path, before: before ?? empty, after: after ?? empty }];
   const found = Object.keys({ ...was, ...is }).flatMap((key) =>
     // A new host is one change, and not one for each of its options.
     isList && !(was[key] && is[key])

@@ -241,3 +241,24 @@ test.serial("secrets and options that are set at once are all in the file", asyn
     t.is((await clone.run(`./cloud config get ${key}`)).stdout, `${value}\n`);
   t.is(fs.statSync(path.join(clone.folder, "Pulumi.dev.yaml")).mode & 0o777, 0o664);
 });
+
+test.serial("an interrupted support leaves no archive and no key", async (t) => {
+  const clone = new Clone(t);
+  await clone.run(SET_SEED, SEED);
+  const archive = path.join(clone.outside, "support.tar.gz");
+  const temporary = (clone.env.TMPDIR = path.join(clone.outside, "tmp"));
+  fs.mkdirSync(temporary);
+  const left = () => fs.readdirSync(temporary).filter((name) => name.startsWith("openstack-ha"));
+  // It ends the command when the archive is half written.
+  clone.program("tar", 'echo half >"$2"; kill $PPID; while kill -0 $PPID; do sleep 1; done');
+  t.not((await clone.attempt(`./cloud support --output ${archive}`)).status, 0);
+  t.false(fs.existsSync(archive));
+  t.deepEqual(left(), []);
+
+  fs.rmSync(path.join(clone.programs, "tar"));
+  fs.writeFileSync(archive, "a former one", { mode: 0o644 });
+  await clone.run(`./cloud support --output ${archive}`);
+  t.is(fs.statSync(archive).mode & 0o777, 0o600);
+  t.regex((await clone.run(`tar -tzf ${archive}`)).stdout, /versions\.txt/);
+  t.deepEqual(left(), []);
+});
