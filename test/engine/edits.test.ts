@@ -6,6 +6,7 @@ import { IN_PLACE } from "../../components/guards/changes/data";
 import { isRefusal } from "../../components/guards/messages";
 import { Recorded } from "../unit/support/edits";
 import { losses, preview } from "./released/judge";
+import { RENEWED } from "./released/last";
 import { type Recording, STACK_FILE } from "./released/site";
 
 // Careless edits under plain Pulumi, against recorded states. test/unit/changes.test.ts tries hundreds without the engine.
@@ -37,7 +38,7 @@ for (const name of ["inventory", "libvirt", "lab", "init"])
         t.log(edit);
         // Pulumi replaces a flavor, and an edit may change an output.
         t.deepEqual(
-          found.filter((line) => !/^output\.| content-flavor-/.test(line)),
+          found.filter((line) => !/^output\.| content-flavor-/.test(line) && !RENEWED.test(line)),
           [],
           edit,
         );

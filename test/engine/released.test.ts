@@ -8,7 +8,7 @@ import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { optionsOf, SEED } from "../fixtures/config/fixtures";
 import { losses, preview } from "./released/judge";
-import { differences, fixedSteps, LAST_RELEASE, withoutHosts } from "./released/last";
+import { differences, fixedSteps, LAST_RELEASE, RENEWED, withoutHosts } from "./released/last";
 import { readRecording, type Recording, Site, STACK, STACK_FILE } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
@@ -21,7 +21,7 @@ const PUBLIC_KEY = /^secret base-secrets-\S+ stdin\.ssh-known-/;
 
 /** Each earlier release, with the losses that do its clouds no harm. */
 const RELEASES: Readonly<Record<string, readonly RegExp[]>> = {
-  a54220de: [],
+  a54220de: [RENEWED],
   "58e6c2a": [FORMER_IMAGE, PUBLIC_KEY],
   "406dae8": [
     FORMER_IMAGE,

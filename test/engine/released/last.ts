@@ -13,8 +13,8 @@ const EXPECTED: readonly RegExp[] = [
   /^update lab-machine (create|environment|create,environment)$/,
 ];
 
-/** A new service of all clouds, which has no daemon: its component, and its steps on the controllers. */
-const NEW_SERVICE = /^(?:create |new urn:\S+::)after-fencing(?:-(?:install|configure|start)-\S+)?$/;
+/** A stack that doesn't name an end of its hosts' certificates gets ones that last as long as their CA. */
+export const RENEWED = /^secret base-secrets-\S+ stdin\.tls-(?:controller-|host-|scraper)/;
 
 /** These steps restart daemons, so no entry above can excuse them. */
 const RESTARTING = /-(configure|start)-/;
@@ -27,64 +27,52 @@ export function differences(previewed: Previewed): string[] {
     ...otherUrns(previewed),
     ...changes(previewed).filter((line) => !isExpected(line)),
     ...losses(previewed),
-  ].filter((line) => !NEW_SERVICE.test(line));
+  ].filter((line) => !RENEWED.test(line));
 }
 
 /** The services whose files a fix has changed in all clouds, each with the reason. A new release empties these lists too. */
 const FIXED = [
-  // A helper for restores, which no daemon reads.
+  // It gives no schedule to a trash with entries.
   "ceph",
-  // Uploads of imported images with 2025.1, and newer libraries with 2026.1.
+  // Readers change nothing, and a volume may name any zone.
   "cinder",
-  // Uploads from the dashboard.
-  "glance",
-  // It shares its waiting clients, and tells Galera's members whether it reaches their writer.
+  // It limits logins by kind.
   "haproxy",
-  // A login in any domain.
-  "horizon",
-  // Notices follow a certificate's lifetime.
+  // New notices.
   "housekeeping",
-  // It leaves a host alone that is being installed.
+  // It waits while the cloud is closed after a restore.
   "instance-ha",
-  // Its check looks at the disk, and asks HAProxy. The database doesn't restart.
-  "mariadb",
-  // It reads OVN's hash ring sooner.
-  "neutron",
-  // Live migration on real servers.
-  "nova-compute",
-  // Its fence agents leave a host alone that is being installed. Nothing restarts for them.
-  "pacemaker",
-  // It detaches the volumes of deleted servers.
-  "unfinished",
-  // It lets Neutron's periodic workers sleep longer.
-  "watchdog",
+  // Patches and settings that close advisories.
+  ...["glance", "horizon", "keystone", "neutron", "nova", "placement"],
 ];
 
 const stepsOf = (...services: readonly string[]): string[] =>
   services.flatMap((name) => [`${name}-configure stdin`, `${name}-start stdin`]);
 
+/** With TLS, their clients check RabbitMQ's name. */
+const WITH_TLS = [...stepsOf("neutron-metadata"), "nova-compute-configure stdin"];
+
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
-  // The lock file of 2026.1 has security fixes.
-  init: [
-    ...stepsOf("keystone", "neutron-metadata", "nova", "placement"),
-    "release-configure stdin",
-    "release-copy create",
+  // The lock file of 2026.1 has another PyMySQL.
+  init: [...WITH_TLS, ...stepsOf("unfinished"), "release-configure stdin", "release-copy create"],
+  inventory: [
+    ...WITH_TLS,
+    // Patches, and new alerts.
+    ...stepsOf("barbican", "heat", "prometheus"),
+    "exporters-start stdin",
+    // They load the renewed certificates.
+    ...stepsOf("mariadb", "rabbitmq"),
+    ...["base-configure", "base-secrets", "metrics-proxy-start", "tls-proxy-start"].map(
+      (step) => `${step} stdin`,
+    ),
   ],
-  // The alert for a certificate's end.
-  inventory: ["exporters-start stdin", ...stepsOf("prometheus")],
 };
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
 export function fixedSteps(recording: string): string[] {
-  // They treat a removed service with more care, and restart nothing.
-  const removal = ["pacemaker-bootstrap stdin", "rabbitmq-start stdin"];
-  // Each gateway sends with a MAC address of its own. Nothing restarts for that.
-  const gateways = "ovn-chassis-start stdin";
-  // Its check, new ports, and the power button on bare metal.
-  const base = "base-configure stdin";
-  // They query Ceph through its library, and restart nothing.
-  const ceph = ["ceph-bootstrap stdin", "ceph-verify stdin"];
-  return [...stepsOf(...FIXED), ...removal, gateways, base, ...ceph, ...(FIXED_IN[recording] ?? [])]
+  // Its check no longer asks the API for a drained host. Nothing restarts for that.
+  const check = "nova-compute-start stdin";
+  return [...stepsOf(...FIXED), check, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
