@@ -19,7 +19,8 @@ import { hostImage, localCertificate, startDaemon } from "./support/planned";
 
 const FILES = /^\/etc\/keystone\/keystone-uwsgi.ini$|glance.nft$/;
 const KEYSTONE = `[cache]
-backend = dogpile.cache.memory_pickle
+backend = oslo_cache.memcache_pool
+memcache_servers = 127.0.0.1:11211
 enabled = true
 [database]
 connection = mysql+pymysql://root@127.0.0.1:3306/keystone?ssl_ca=/tmp/localhost.pem
@@ -103,6 +104,7 @@ for (const release of RELEASES) {
 
   test.serial(`${release}: Keystone, CVE-2026-90460, LP-2165281 and LP-2171986`, (t) => {
     const { asUnit, image, prefix, probe } = current!;
+    startDaemon(image, "memcached", "memcached --user=memcache --listen=127.0.0.1");
     image.must("cat >/etc/keystone/keystone.conf", KEYSTONE);
     image.must("chown -R keystone: /etc/keystone");
     const owner = "--keystone-user keystone --keystone-group keystone";
@@ -113,13 +115,15 @@ for (const release of RELEASES) {
     t.like(probe("keystone"), {
       ...always,
       posesAsOwner: true,
-      ...(!isDebians && { delegateMoves: 200, delegatesRead: [true, true, true], revoked: 200 }),
+      revoked: 200,
+      ...(!isDebians && { delegateMoves: 200, delegatesRead: [true, true, true] }),
     });
     const alone = asUnit("keystone").replace(",keystone_requests", "");
     t.like(probe("keystone", alone), { overtaken: 200 });
     t.deepEqual(probe("keystone", asUnit("keystone")), {
       ...always,
-      delegateMoves: 403,
+      // Debian's fix refuses the field first.
+      delegateMoves: isDebians ? 400 : 403,
       delegatesRead: [false, false, false],
       overtaken: 403,
       posesAsOwner: false,
