@@ -1186,10 +1186,10 @@ test("the runner is brought to a host, and what it is brought to stays untouched
   t.is(r.mode(INSTALLED["lib.sh"]!), "644");
   t.is(r.mode(INSTALLED["step.py"]!), "755");
 
-  const before = r.tree(r.at("host")).filter((line) => line.includes("."));
+  const before = r.tree(r.at("host")).filter((line) => !line.includes(" 40755 "));
   succeeds(t, await bringRunner(r, ALL_INSTALLED), "unchanged");
   t.deepEqual(
-    r.tree(r.at("host")).filter((line) => line.includes(".")),
+    r.tree(r.at("host")).filter((line) => !line.includes(" 40755 ")),
     before,
   );
 });
