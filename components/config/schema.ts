@@ -631,7 +631,7 @@ const schemaOf = (catalogue: Catalogue) =>
       )
       .meta({
         description:
-          "Changes that lose something, and that you want all the same. The refusal names the entry (docs/guards.md). Default none.",
+          "Changes that lose something, and that you want all the same. The refusal names the entry (docs/changes.md). Default none.",
         examples: [["remove services.heat", "set ceph.replicas to 2"]],
       })
       .optional(),

@@ -48,6 +48,7 @@ const CASES: Record<string, string[]> = {
   CertificateAboutToExpire: noticed("expiry"),
   RabbitAlarm: ["rabbitmq_alarms_memory_used_watermark{} 0 1"],
   RabbitMessagesWait: ["rabbitmq_queue_messages_unacked{} 20 900"],
+  SecretsExposed: noticed("exposed"),
   CephMetricsMissing: [
     'up{job="openstack-ha-ceph",instance="active"} 1 0',
     'up{job="openstack-ha-ceph",instance="standby"} 0',
@@ -63,6 +64,7 @@ const CASES: Record<string, string[]> = {
   NoTimeSource: noticed("time"),
   LogsNotShipped: noticed("logs"),
   BackupFails: noticed("backup"),
+  CloudClosed: noticed("closed"),
   CheckFails: ['openstack_ha_check_failed{service="nova",text="it"} _ 1'],
   ChecksStopped: [
     'up{job="openstack-ha-exporters"} 1',

@@ -3,7 +3,7 @@ import { Journal } from "../../components/core/journal";
 import { removedServices, stopContent } from "../../components/core/removal";
 import { parseFacts } from "../../components/guards/precheck/facts";
 import { judgeProcessors } from "../../components/guards/precheck/processors";
-import { disksByHost, hostsAlike } from "../../components/openstack/nova-compute/disks";
+import { disksByHost } from "../../components/openstack/nova-compute/disks";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";
 
@@ -29,8 +29,6 @@ test("the option config decides where a host keeps disks", (t) => {
   const config = { "cmp2/nova.conf": { libvirt: { images_type: "qcow2" } } };
   const mixed = parsedCloud({ ...development.options, config }, "dev");
   t.deepEqual(disksByHost(mixed), { cmp1: "rbd:vms", cmp2: "qcow2" });
-  t.deepEqual(hostsAlike(mixed, "cmp1"), []);
-  t.is(hostsAlike(parsedCloud(development.options, "dev"), "cmp1"), undefined);
 });
 
 test("the precheck warns of processors between which servers can't migrate", (t) => {

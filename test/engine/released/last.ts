@@ -49,7 +49,7 @@ const FIXED = [
 const stepsOf = (...services: readonly string[]): string[] =>
   services.flatMap((name) => [`${name}-configure stdin`, `${name}-start stdin`]);
 
-/** With TLS, their clients check RabbitMQ's name. */
+/** With TLS, their units load the patches too. */
 const WITH_TLS = [...stepsOf("neutron-metadata"), "nova-compute-configure stdin"];
 
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
