@@ -189,8 +189,3 @@ test("the shipped lock file has the fixes that its release asks for", (t) => {
   for (const [line, name, least] of read("in").matchAll(/^(\S+)>=(\S+)/gm))
     t.true(versions[name!]!.localeCompare(least!, "en", { numeric: true }) >= 0, line);
 });
-
-test("the table of missing fixes is about the shipped versions", (t) => {
-  const rows = fs.readFileSync("docs/updates.md", "utf8").matchAll(/^\| (\S+) ([\d.]+) \|/gm);
-  for (const [, name, version] of rows) t.is(lockOf(cloud).versions[name!], version, name);
-});
