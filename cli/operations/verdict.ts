@@ -30,7 +30,7 @@ export function refusalsSince(base: Planned, cloud: Cloud, next: Planned): strin
   const state = stateOf(
     base.plan.steps.flatMap(({ newState, urn }) => {
       // Without the journal, that update counts as finished.
-      const { journal: _journal, ...outputs } = base.outputs?.get(urn) ?? {};
+      const outputs = { ...base.outputs?.get(urn), journal: undefined };
       return newState ? { ...newState, outputs } : [];
     }),
   );

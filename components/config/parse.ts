@@ -122,10 +122,8 @@ export function resolveSource(
 /** Without its line, the stack would be a lab, which ignores these blocks. */
 function lostBackend(given: Options): Mistake[] {
   // A lab's hosts can be in inventory.file.
-  const { file: _file, ...inventory } = (valueAt(given, ["inventory"]) ?? {}) as Options;
-  const block = valueAt(given, ["libvirt"])
-    ? "libvirt"
-    : Object.keys(inventory).length > 0 && "inventory";
+  const inventory = Object.keys(valueAt(given, ["inventory"]) ?? {}).some((key) => key !== "file");
+  const block = valueAt(given, ["libvirt"]) ? "libvirt" : inventory && "inventory";
   if (!block || given.backend !== undefined) return [];
   const what = `is missing, and the stack has the block ${block}`;
   return [{ path: "backend", what, fix: `set it to ${block}, or to lab if you mean one` }];

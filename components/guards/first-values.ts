@@ -8,7 +8,7 @@ import {
 } from "../config/first-values";
 import { DEBIANS_RELEASE } from "../config/release";
 import { security } from "../config/security";
-import { type Options, valueAt } from "../config/tree";
+import { type Options, valueAt, withValue } from "../config/tree";
 import { sdk } from "../util/sdk";
 import { CLOUD, isOfCloud, type State } from "../core/state";
 import { REFUSED } from "./messages";
@@ -36,7 +36,7 @@ export function firstValues(state: State, options: Options): FirstValues {
   const recorded = recordedValues(state);
   if (!recorded) return given ? (JSON.parse(given) as FirstValues) : newCloudValues(options);
   // An earlier version recorded an end of the certificates, which would stop the cloud.
-  const { "security.certificatesUntil": _end, ...values } = recorded;
+  const values = withValue(recorded, ["security.certificatesUntil"], undefined);
   return Object.keys(values).length > 0 ? values : OLDEST_VALUES;
 }
 

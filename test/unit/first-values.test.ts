@@ -84,7 +84,7 @@ test("the hosts' certificates don't end, whatever the cloud began with", (t) => 
 });
 
 test("a new cloud on bare metal has monitoring and encrypted OSDs, and a running one stays as it is", (t) => {
-  const { backup: _, monitoring: __, ...options } = readStackFile("examples/three-servers.yaml");
+  const options = { ...readStackFile("examples/three-servers.yaml"), monitoring: undefined };
   const running = deployed({ firstValues: { release: "2026.1", "security.tls": "required" } });
   for (const [state, on] of [
     [EMPTY, true],

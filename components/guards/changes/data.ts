@@ -101,7 +101,7 @@ function goesByProcedure(
   const [, kind, rest = ""] =
     /^(?:lab|libvirt)-(host|disk|root|store)-(.+)/.exec(nameOf(urn)) ?? [];
   if (!kind) return false;
-  const [, shorter, number] = (kind === "root" && /^(.+)-(\d+)$/.exec(rest)) || [];
+  const [, shorter, number] = (kind === "root" ? /^(.+)-(\d+)$/.exec(rest) : null) ?? [];
   const own = hosts.find(({ name }) => name === rest);
   const host = own ?? hosts.find(({ name }) => name === shorter);
   if (!host) return true;
