@@ -146,6 +146,8 @@ bmc_on() {
   cg_end "$cg"
   mkdir -p "$cg"
   ip -n "$NETNS" address replace "$address/32" dev br-mgmt
+  # Linux drops a bridge's routes with its last address, as when a restore recreates all hosts.
+  ip -n "$NETNS" route replace "$(jq -r .networks.management.cidr "$LABDIR/lab.json")" dev br-mgmt
   # What it remembers would win over its configuration.
   rm -rf "$dir/state"
   mkdir -p "$dir/state"
