@@ -86,7 +86,7 @@ test("a recorded stack file leaves the release and TLS to the defaults of its ti
 
 test.serial("an aliased URN and a changed step, also in a bundle, are refused", async (t) => {
   // As if the release had named the cloud in another way, and had given two steps another input.
-  const text = JSON.stringify(readRecording(`${LAST_RELEASE}-lab`))
+  const text = JSON.stringify(readRecording("a54220de-lab"))
     .replaceAll(`${CLOUD}::cloud"`, `${CLOUD}::former"`)
     .replaceAll("timeout connect 1s", "timeout connect 2s")
     .replaceAll("metadata_proxy_shared_secret", "former");
