@@ -131,7 +131,12 @@ test.serial(
       .replaceAll("::libvirt-store-ctl2", "::libvirt-osd-ctl2")
       .replaceAll('"cidr":"10.85.3.0/24"', '"cidr":"10.85.2.0/23"')
       .replaceAll(novaPassword, "another")
-      .replaceAll('"adminPassword":', '"rootPassword":');
+      .replaceAll('"adminPassword":', '"rootPassword":')
+      // The program itself would refuse these two.
+      .replace(
+        "config:\\n",
+        "$&  openstack-ha:consent: [delete libvirt-osd-ctl2, replace content-subnet-external]\\n",
+      );
     const found = losses(await preview(JSON.parse(text) as Recording));
     for (const line of [
       "replace libvirt-domain-cmp1",
