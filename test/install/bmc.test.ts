@@ -268,52 +268,58 @@ async function discovered(t: ExecutionContext, quirks: readonly Quirks[]): Promi
   return draft;
 }
 
-test("discovery gives a stack that is valid once the operator has added the networks", async (t) => {
-  const draft = await discovered(t, [1, 2, 3].map(dell));
-  const { firewall, networks, providerNetworks, vips } = readStackFile(
-    "examples/three-servers.yaml",
-  );
-  const options = optionsOf(String(draft));
-  t.throws(() => parsedCloud(options, "site"), { message: /networks/ });
-  const inventory = {
-    ...(options.inventory as object),
-    nameservers: ["10.20.0.2"],
-    nics: { management: { name: "bond0.110" }, storage: { name: "bond0.130" } },
-  };
-  t.like(
-    parsedCloud({ ...options, firewall, inventory, networks, providerNetworks, vips }, "site")
-      .hosts[1],
-    {
-      install: {
-        serial: "7XK2F32",
-        disks: ["/dev/disk/by-id/wwn-0x6d09466000000200abcdef0123456789"],
+test.serial(
+  "discovery gives a stack that is valid once the operator has added the networks",
+  async (t) => {
+    const draft = await discovered(t, [1, 2, 3].map(dell));
+    const { firewall, networks, providerNetworks, vips } = readStackFile(
+      "examples/three-servers.yaml",
+    );
+    const options = optionsOf(String(draft));
+    t.throws(() => parsedCloud(options, "site"), { message: /networks/ });
+    const inventory = {
+      ...(options.inventory as object),
+      nameservers: ["10.20.0.2"],
+      nics: { management: { name: "bond0.110" }, storage: { name: "bond0.130" } },
+    };
+    t.like(
+      parsedCloud({ ...options, firewall, inventory, networks, providerNetworks, vips }, "site")
+        .hosts[1],
+      {
+        install: {
+          serial: "7XK2F32",
+          disks: ["/dev/disk/by-id/wwn-0x6d09466000000200abcdef0123456789"],
+        },
+        disks: [
+          "/dev/disk/by-id/nvme-eui.0025385b01400202",
+          "/dev/disk/by-id/nvme-eui.0025385b01400203",
+        ],
+        interfaces: {
+          bond0: { bond: ["port1", "port2"] },
+          port1: { mac: "b0:7b:25:00:02:a1" },
+          port3: { mac: "b0:7b:25:00:02:01" },
+        },
+        bmc: { protocol: "redfish", user: USER, fingerprint: FINGERPRINT },
       },
-      disks: [
-        "/dev/disk/by-id/nvme-eui.0025385b01400202",
-        "/dev/disk/by-id/nvme-eui.0025385b01400203",
-      ],
-      interfaces: {
-        bond0: { bond: ["port1", "port2"] },
-        port1: { mac: "b0:7b:25:00:02:a1" },
-        port3: { mac: "b0:7b:25:00:02:01" },
-      },
-      bmc: { protocol: "redfish", user: USER, fingerprint: FINGERPRINT },
-    },
-  );
-  t.truthy(options.controllerSize);
-});
+    );
+    t.truthy(options.controllerSize);
+  },
+);
 
-test("what a BMC doesn't tell is left to the installer, and a server can't be named twice", async (t) => {
-  const draft = await discovered(t, [{ unlicensed: "list" }]);
-  t.regex(new Map(draft.open).get("hosts[0].install.disks")!, /host inspect node1/);
-  t.regex(new Map(draft.open).get("hosts[0].interfaces")!, /host inspect node1/);
-  t.regex(new Map(draft.open).get("the BMC of node1")!, /licence/);
-  await t.throwsAsync(discovered(t, [{}, {}]), {
-    message: /a serial number or UUID that no other server has/,
-  });
-  const { port } = await Bmc.start(t);
-  await t.throwsAsync(bmcsAmong([`127.0.0.1:${port}`, "127.0.0.1:9"]), {
-    message: /127\.0\.0\.1:9 doesn't answer by Redfish/,
-  });
-  t.is(await bmcsAmong(["root@127.0.0.1:9"]), undefined);
-});
+test.serial(
+  "what a BMC doesn't tell is left to the installer, and a server can't be named twice",
+  async (t) => {
+    const draft = await discovered(t, [{ unlicensed: "list" }]);
+    t.regex(new Map(draft.open).get("hosts[0].install.disks")!, /host inspect node1/);
+    t.regex(new Map(draft.open).get("hosts[0].interfaces")!, /host inspect node1/);
+    t.regex(new Map(draft.open).get("the BMC of node1")!, /licence/);
+    await t.throwsAsync(discovered(t, [{}, {}]), {
+      message: /a serial number or UUID that no other server has/,
+    });
+    const { port } = await Bmc.start(t);
+    await t.throwsAsync(bmcsAmong([`127.0.0.1:${port}`, "127.0.0.1:9"]), {
+      message: /127\.0\.0\.1:9 doesn't answer by Redfish/,
+    });
+    t.is(await bmcsAmong(["root@127.0.0.1:9"]), undefined);
+  },
+);
