@@ -15,7 +15,7 @@ const SLOW = "lab.slowMachine";
 
 const isLab = ({ backend = "lab" }: Options): boolean => backend === "lab";
 
-/** What a cloud gets that is older than the record: nobody has asked it to purge anything. */
+/** For a cloud from before the record. It keeps its old rows until the operator sets a limit. */
 export const OLDEST_VALUES: FirstValues = { "housekeeping.keepDeletedDays": 36500 };
 
 /** What is the same on every machine. */

@@ -43,7 +43,7 @@ import { precheck, table as findingsTable } from "./precheck";
 import { releaseChange } from "./release";
 import { checkBackup, endsRestore, isClosed, restoreObjections, STAYS_CLOSED } from "./restore";
 import { Rollout } from "./rollout";
-import { judged, rulesOf, violations } from "./rules";
+import { findings, judged } from "./rules";
 import { securityLines } from "./security";
 import {
   keptSecretRefusals,
@@ -126,14 +126,12 @@ export class Guards {
     const missing = missingPasswords(cloud, cloud, secrets.secrets);
     if (missing && this.known.length > 0) throw missing;
     for (const line of missing?.lines ?? []) void pulumi.log.warn(`up will refuse this: ${line}`);
-    const found = violations(
+    const { advisory, mandatory } = findings(
+      cloud,
       judged(cloud, documents, hasOwnPassphrase(cloud.stack)),
-      rulesOf(cloud),
     );
-    const of = (severity: string): string[] =>
-      found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
-    for (const message of of("advisory")) void pulumi.log.warn(message);
-    if (of("mandatory").length > 0) throw new Error(of("mandatory").join("\n"));
+    for (const message of advisory) void pulumi.log.warn(message);
+    if (mandatory.length > 0) throw new Error(mandatory.join("\n"));
   }
 
   /**

@@ -336,3 +336,11 @@ export function violations(
     )
     .sort((a, b) => b.rule.severity.localeCompare(a.rule.severity));
 }
+
+/** The messages of a cloud's violations, by severity. */
+export function findings(cloud: Cloud, plan: Judged): Record<Rule["severity"], string[]> {
+  const found = violations(plan, rulesOf(cloud));
+  const of = (severity: Rule["severity"]): string[] =>
+    found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
+  return { advisory: of("advisory"), mandatory: of("mandatory") };
+}

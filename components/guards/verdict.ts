@@ -31,7 +31,7 @@ export function changeRefusals(cloud: Cloud, state: State): string[] {
 }
 
 /** Undefined until Keystone has started: users have nothing in the cloud yet, and a wrong option can be corrected. */
-export function runningCloud({ resources }: State): Configuration | undefined {
+function runningCloud({ resources }: State): Configuration | undefined {
   const last = deployedCloud(resources);
   const runs = resources.some(({ urn }) => nameOf(urn).startsWith("keystone-start-"));
   return runs && last?.layout ? (last as Configuration) : undefined;

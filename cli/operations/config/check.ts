@@ -15,7 +15,7 @@ import { Order } from "../../../components/engine/order";
 import { nextHistory } from "../../../components/release/history";
 import type { StepDocument } from "../../../components/core/document";
 import { unverifiedLine } from "../../../components/guards/bmc-trust";
-import { judged, rulesOf, violations } from "../../../components/guards/rules";
+import { findings, judged } from "../../../components/guards/rules";
 import { newCloudRefusals, secretRefusals } from "../verdict";
 import { Secrets } from "../../../components/secrets";
 
@@ -51,15 +51,13 @@ export function checkedFiles(stack: string): Resolved | ConfigError {
 
 /** The rules' findings, and what else `up` would refuse of a sound configuration. */
 export function verdictOf(cloud: Cloud): { errors: string[]; warnings: string[] } {
-  const found = violations(judged(cloud, documentsOf(blankContext(cloud))), rulesOf(cloud));
+  const { advisory, mandatory } = findings(cloud, judged(cloud, documentsOf(blankContext(cloud))));
   // An older cloud may go on fencing through BMCs that aren't pinned. Only its state tells.
   const tolerated = cloud.safeDefaults ? undefined : unverifiedLine(cloud.hosts);
   const ofOptions = newCloudRefusals(cloud).filter((line) => line !== tolerated);
-  const of = (severity: string): string[] =>
-    found.filter(({ rule }) => rule.severity === severity).map(({ message }) => message);
   return {
-    errors: [...secretRefusals(cloud), ...ofOptions, ...of("mandatory")],
-    warnings: of("advisory"),
+    errors: [...secretRefusals(cloud), ...ofOptions, ...mandatory],
+    warnings: advisory,
   };
 }
 

@@ -10,7 +10,7 @@ import type { Difference, Meaning } from "./meaning";
 const UNDO = "undo the change";
 
 /** What this change of the option means, between these two configurations. */
-export function kindOf(
+function kindOf(
   change: OptionChange,
   before: Configuration,
   after: Configuration,

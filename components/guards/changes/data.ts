@@ -32,7 +32,7 @@ export const IN_PLACE: Readonly<Record<string, readonly string[]>> = {
   "openstack:networking/subnetPool:SubnetPool": ["prefixes"],
 };
 
-export function holdsData({ custom, inputs = {}, retainOnDelete, type }: ResourceState): boolean {
+function holdsData({ custom, inputs = {}, retainOnDelete, type }: ResourceState): boolean {
   if (!custom || retainOnDelete || WITHOUT_DATA.test(type)) return false;
   if (type.startsWith("command:")) return inputs.delete !== undefined;
   return !(type.endsWith(":Image") && BUILT.test(String(inputs.name)));
