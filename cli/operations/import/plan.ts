@@ -13,7 +13,6 @@ import { writePrivate } from "../../../components/util/files";
 /** The file that `import plan` writes, a person reviews, and `import run` carries out. docs/import.md describes its keys. */
 
 export const FORMATS = ["qcow2", "raw", "vhdx", "vmdk"] as const;
-/** Chosen: a server takes about a kilobyte. */
 /** Chosen: ten aliases for each of 2,000 servers, and the values that fit into the largest file. */
 const PLAN_LIMITS = { aliases: 20_000, depth: LIMITS.depth, values: 2_000_000 };
 
@@ -63,6 +62,10 @@ const disk = z.strictObject({
   sizeGiB: count,
   type: name.optional(),
   from,
+  /** Its exact size, as the source describes it. */
+  sourceBytes: count.optional(),
+  /** Without it, the boot disk's hw_disk_bus decides. */
+  bus: z.enum(["ide", "sata", "scsi", "virtio"]).optional(),
   bootable: z.boolean().optional(),
   deleteWithServer: z.boolean().optional(),
   description: text.optional(),
@@ -78,6 +81,8 @@ const port = z.strictObject({
   mac: mac.optional(),
   addresses: list(address),
   interface: text.regex(/^[\w-]{1,15}$/, "expected a name such as ens192").optional(),
+  /** False for a card that is unplugged. */
+  enabled: z.boolean().default(true),
   securityGroups: list(name),
   portSecurity: z.boolean().default(true),
   allowedAddresses: list(z.strictObject({ address: text, mac: mac.optional() })),
@@ -90,11 +95,18 @@ const server = z.strictObject({
   blockers: list(text),
   flavor: name,
   zone: name.optional(),
+  hostname: name.optional(),
+  system: z.enum(["linux", "other", "windows"]).optional(),
   firmware: z.enum(["bios", "uefi"]),
+  secureBoot: z.boolean().default(false),
   convert: z.boolean().default(false),
   adjust: z.boolean().default(false),
   running: z.boolean().default(true),
+  /** For the reader: how long it will be off. */
+  outage: text.optional(),
+  /** In boot order. */
   disks: list(disk),
+  /** In the order of its cards. */
   ports: list(port),
   publicKey: text.optional(),
   configDrive: z.boolean().optional(),
