@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
 import { readText } from "../../../../components/config/text-file";
-import type { DiskFile } from "../plan";
+import type { DiskFile, From } from "../plan";
 import { digest, isInstalled, output } from "../tools";
 import { type Machine, measured } from "./machine";
 
@@ -18,10 +18,8 @@ interface Setting {
 }
 
 /** Snapshots and pending changes follow in sections, and are left out. */
-function settingsOf(file: string): Setting[] {
-  const lines = readText(file)
-    .replace(/^[ \t]*\[[^]*/m, "")
-    .split("\n");
+function settingsOf(text: string, file: string): Setting[] {
+  const lines = text.replace(/^[ \t]*\[[^]*/m, "").split("\n");
   return lines.flatMap((line, i) => {
     const place = `${file}:${i + 1}`;
     if (/^\s*(#|$)/.test(line)) return [];
@@ -43,8 +41,7 @@ function settingsOf(file: string): Setting[] {
 }
 
 /** Proxmox's storage knows the path. On another machine, the disk is beside the configuration. */
-async function locate(folder: string, { options, place, value }: Setting): Promise<DiskFile> {
-  const volume = options.file ?? value;
+async function onThisMachine(folder: string, volume: string, place: string): Promise<DiskFile> {
   const name = path.basename(volume.replace(/^[\w.-]+:/, ""));
   const stem = name.replace(/\.(qcow2|raw|vmdk)$/, "");
   const copies = [name, `${stem}.qcow2`, `${stem}.raw`].map((each) => path.join(folder, each));
@@ -67,8 +64,20 @@ const BLOCKERS = {
   "^(hostpci|usb|virtiofs)\\d": "it uses a device or a folder of its host. Fix: remove",
 };
 
-export async function fromProxmox(file: string): Promise<Machine> {
-  const all = settingsOf(file);
+/**
+ * Finds the data of a volume, such as `local-lvm:vm-100-disk-0`.
+ * @param place `FILE:LINE`, to begin an error.
+ */
+export type Locate = (volume: string, place: string) => Promise<{ from: From; bytes: number }>;
+
+export const fromProxmox = (file: string): Promise<Machine> =>
+  readProxmox(readText(file), file, async (volume, place) =>
+    measured(await onThisMachine(path.dirname(file), volume, place)),
+  );
+
+/** @param file Names the text in errors, and ends in `VMID.conf`. */
+export async function readProxmox(text: string, file: string, locate: Locate): Promise<Machine> {
+  const all = settingsOf(text, file);
   const get = (key: string): Setting | undefined => all.findLast((each) => each.key === key);
   const like = (pattern: RegExp): Setting[] =>
     all
@@ -116,7 +125,7 @@ export async function fromProxmox(file: string): Promise<Machine> {
     isWindows,
     hasVirtio,
     disks: await Promise.all(
-      disks.map(async (each) => measured(await locate(path.dirname(file), each))),
+      disks.map(({ options, place, value }) => locate(options.file ?? value, place)),
     ),
     ports: nics.map(({ key, options }) => {
       const given = get(key.replace("net", "ipconfig"))?.options;
