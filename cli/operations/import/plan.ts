@@ -1,5 +1,4 @@
 import * as fs from "node:fs";
-import * as net from "node:net";
 import * as path from "node:path";
 import * as yaml from "yaml";
 import { z } from "zod";
@@ -9,223 +8,25 @@ import { printable } from "../../../components/util/text";
 import { checkStructure, linesOf } from "../../../components/config/yaml";
 import { LIMITS } from "../../../components/config/limits";
 import { writePrivate } from "../../../components/util/files";
+import { type Disk, type Image, type Project, resources } from "./schema/resources";
+import { kindOf, source } from "./schema/source";
+import { list, text } from "./schema/values";
+
+export type * from "./schema/resources";
+export { type DiskFile, FORMATS, type From, type Login } from "./schema/source";
 
 /** The file that `import plan` writes, a person reviews, and `import run` carries out. docs/import.md describes its keys. */
 
-export const FORMATS = ["qcow2", "raw", "vhdx", "vmdk"] as const;
 /** Chosen: ten aliases for each of 2,000 servers, and the values that fit into the largest file. */
 const PLAN_LIMITS = { aliases: 20_000, depth: LIMITS.depth, values: 2_000_000 };
 
-const text = z.string({
-  error: ({ input }) =>
-    typeof input === "number" ? "expected text. Put a number in quotes" : "expected text, got none",
-});
-const name = text.min(1).max(255);
-/** It becomes a part of file names. */
-const id = text.regex(/^\w[\w.-]{0,99}$/, "expected letters, digits, dots and dashes");
-const address = text.refine((value) => net.isIP(value) > 0, "expected an IP address");
-const cidr = z.union([z.cidrv4(), z.cidrv6()], "expected a range, such as 192.0.2.0/24");
-const mac = text
-  .regex(/^([\da-f]{2}:){5}[\da-f]{2}$/i, "expected a MAC address, such as 52:54:00:12:34:56")
-  .toLowerCase();
-const count = z.int().positive();
-/** A key whose items were all deleted has the value null. */
-const list = <T extends z.ZodType>(item: T) =>
-  z.preprocess((value) => value ?? [], z.array(item).readonly());
-const texts = z
-  .record(z.string(), z.union([z.string(), z.number(), z.boolean()]).transform(String))
-  .default({});
-const limits = z.record(z.string(), z.int().min(-1)).default({});
-const route = z.strictObject({ destination: cidr, nexthop: address });
-
-const file = z.strictObject({
-  file: text.min(1),
-  format: z.enum(FORMATS),
-  /** Where it is in an archive. */
-  offset: z.int().min(0).optional(),
-  bytes: count.optional(),
-  checksum: text.regex(/^sha(1|256|512):[\da-f]+$/, "expected sha256:DIGITS").optional(),
-});
-
-const from = z.union(
-  [
-    file,
-    z.strictObject({ kind: z.enum(["image", "server", "volume"]), id }),
-    z.strictObject({ vm: id, path: text }),
-  ],
-  "expected file and format, or what import plan wrote",
-);
-
-const disk = z.strictObject({
-  id,
-  name: text.max(255),
-  sizeGiB: count,
-  type: name.optional(),
-  from,
-  /** Its exact size, as the source describes it. */
-  sourceBytes: count.optional(),
-  /** Without it, the boot disk's hw_disk_bus decides. */
-  bus: z.enum(["ide", "sata", "scsi", "virtio"]).optional(),
-  bootable: z.boolean().optional(),
-  deleteWithServer: z.boolean().optional(),
-  description: text.optional(),
-  metadata: texts,
-  /** Nova reads them as those of an image. */
-  properties: texts,
-});
-
-const floatingIp = z.strictObject({ network: name, address, to: address.optional() });
-
-const port = z.strictObject({
-  network: name,
-  mac: mac.optional(),
-  addresses: list(address),
-  interface: text.regex(/^[\w-]{1,15}$/, "expected a name such as ens192").optional(),
-  /** False for a card that is unplugged. */
-  enabled: z.boolean().default(true),
-  securityGroups: list(name),
-  portSecurity: z.boolean().default(true),
-  allowedAddresses: list(z.strictObject({ address: text, mac: mac.optional() })),
-  floatingIps: list(floatingIp),
-});
-
-const server = z.strictObject({
-  name,
-  id,
-  blockers: list(text),
-  flavor: name,
-  zone: name.optional(),
-  hostname: name.optional(),
-  system: z.enum(["linux", "other", "windows"]).optional(),
-  firmware: z.enum(["bios", "uefi"]),
-  secureBoot: z.boolean().default(false),
-  convert: z.boolean().default(false),
-  adjust: z.boolean().default(false),
-  running: z.boolean().default(true),
-  /** For the reader: how long it will be off. */
-  outage: text.optional(),
-  /** In boot order. */
-  disks: list(disk),
-  /** In the order of its cards. */
-  ports: list(port),
-  publicKey: text.optional(),
-  configDrive: z.boolean().optional(),
-  description: text.optional(),
-  metadata: texts,
-  tags: list(text),
-});
-
-const subnet = z.strictObject({
-  name: text.default(""),
-  cidr,
-  gateway: address.optional(),
-  dhcp: z.boolean().default(true),
-  pools: list(z.strictObject({ start: address, end: address })),
-  nameServers: list(address),
-  routes: list(route),
-  ipv6AddressMode: text.optional(),
-  ipv6RaMode: text.optional(),
-});
-
-const rule = z.strictObject({
-  direction: z.enum(["egress", "ingress"]),
-  ethertype: z.enum(["IPv4", "IPv6"]).default("IPv4"),
-  protocol: z.union([text, z.int()]).transform(String).optional(),
-  min: z.int().optional(),
-  max: z.int().optional(),
-  remote: text.optional(),
-  remoteGroup: name.optional(),
-  description: text.optional(),
-});
-
-const project = z.strictObject({
-  name: name.max(64),
-  domain: name.default("Default"),
-  description: text.optional(),
-  quotas: z.strictObject({ compute: limits, network: limits, volume: limits }).optional(),
-  servers: list(server),
-  volumes: list(disk),
-  images: list(
-    z.strictObject({
-      id,
-      name: text,
-      from,
-      diskFormat: name,
-      containerFormat: name,
-      visibility: z.enum(["community", "private", "public", "shared"]),
-      minDiskGiB: z.int().default(0),
-      minRamMiB: z.int().default(0),
-      tags: list(text),
-      properties: texts,
-    }),
-  ),
-  networks: list(
-    z.strictObject({
-      name,
-      shared: z.boolean().optional(),
-      portSecurity: z.boolean().default(true),
-      subnets: list(subnet),
-    }),
-  ),
-  routers: list(
-    z.strictObject({
-      name,
-      gateway: name.optional(),
-      snat: z.boolean().default(true),
-      interfaces: list(z.strictObject({ network: name, address })),
-      routes: list(route),
-    }),
-  ),
-  securityGroups: list(
-    z.strictObject({
-      name,
-      description: text.optional(),
-      stateful: z.boolean().default(true),
-      rules: list(rule),
-    }),
-  ),
-  /** Those without a server, such as that of a virtual IP. */
-  ports: list(port.extend({ id, name: text.default("") })),
-  floatingIps: list(floatingIp),
-});
-
 const plan = z.strictObject({
-  source: z.discriminatedUnion("kind", [
-    z.strictObject({ kind: z.literal("files") }),
-    z.strictObject({ kind: z.literal("openstack"), cloud: name, file: text }),
-    z.strictObject({
-      kind: z.literal("vsphere"),
-      host: name,
-      user: name,
-      thumbprint: text.optional(),
-    }),
-  ]),
+  source,
   notes: list(text),
-  flavors: list(
-    z.strictObject({
-      name,
-      vcpus: count,
-      ramMiB: count,
-      diskGiB: z.int().min(0).default(0),
-      swapMiB: z.int().min(0).default(0),
-      extraSpecs: texts,
-    }),
-  ),
-  projects: list(project),
-  keyPairs: list(z.strictObject({ user: name, domain: name, name, publicKey: text })),
+  ...resources,
 });
 
 export type Plan = z.output<typeof plan>;
-export type Project = z.output<typeof project>;
-export type Server = z.output<typeof server>;
-export type Disk = z.output<typeof disk>;
-export type Port = z.output<typeof port>;
-export type Subnet = z.output<typeof subnet>;
-export type Rule = z.output<typeof rule>;
-export type FloatingIp = z.output<typeof floatingIp>;
-export type Image = Project["images"][number];
-export type DiskFile = z.output<typeof file>;
-export type From = z.output<typeof from>;
 
 /** A plan or a part of it, without the keys that have defaults. */
 export type Draft<T> = T extends readonly (infer Item)[]
@@ -254,8 +55,8 @@ function* contradictions({ flavors, projects, source }: Plan): Generator<Mistake
   ): Generator<Mistake> {
     for (const [i, item] of items.entries()) {
       yield* unique("data", item.id, [...at, i, "id"]);
-      const kind = "vm" in item.from ? "vsphere" : "openstack";
-      if (!("file" in item.from) && kind !== source.kind)
+      const kind = kindOf(item.from);
+      if (kind && kind !== source.kind)
         yield [
           [...at, i, "from"],
           `expected a disk of the source ${source.kind}, got one of ${kind}`,

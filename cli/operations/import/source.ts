@@ -39,6 +39,8 @@ export class Source {
   private remote(): Promise<RemoteSource> {
     const { origin } = this;
     if (origin.kind === "files") throw new Error("a plan of files has no other source");
+    if (origin.kind === "proxmox")
+      throw new Error("a Proxmox host is no source yet. Fix: name its VMID.conf");
     return (this.opened ??=
       origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin));
   }

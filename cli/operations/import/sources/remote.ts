@@ -1,3 +1,4 @@
+import type { LiveDisk } from "../../blocks/disk";
 import type { Remote } from "../download";
 import type { Disk, Image, Server } from "../plan";
 import type { Say } from "../tools";
@@ -14,6 +15,10 @@ export interface RemoteSource {
   readonly offer: (item: Disk | Image, version: string) => Promise<Remote>;
   /** Removes what `offer` has created. */
   readonly release: (item: Disk | Image) => Promise<void>;
+  /** Changes nothing. With it, a disk is copied from snapshots while its server runs, and `offer` isn't called. */
+  readonly live?: (disk: Disk) => Promise<LiveDisk | undefined>;
+  /** Ends its connections. */
+  readonly close?: () => Promise<void>;
 }
 
 /** Chosen. A system may install updates while it shuts down. */
