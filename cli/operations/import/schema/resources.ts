@@ -14,6 +14,8 @@ const disk = z.strictObject({
   from,
   /** Its exact size, as the source describes it. */
   sourceBytes: count.optional(),
+  /** At most this much of it is in use. Glance's limits count only that. */
+  dataGiB: count.optional(),
   /** Without it, the boot disk's hw_disk_bus decides. */
   bus: z.enum(["ide", "sata", "scsi", "virtio"]).optional(),
   bootable: z.boolean().optional(),
@@ -27,6 +29,7 @@ const disk = z.strictObject({
 const floatingIp = z.strictObject({ network: name, address, to: address.optional() });
 
 const port = z.strictObject({
+  name: text.max(255).optional(),
   network: name,
   mac: mac.optional(),
   addresses: list(address),
@@ -36,6 +39,7 @@ const port = z.strictObject({
   securityGroups: list(name),
   portSecurity: z.boolean().default(true),
   allowedAddresses: list(z.strictObject({ address: text, mac: mac.optional() })),
+  dhcpOptions: list(z.strictObject({ name, value: text, ipVersion: z.literal([4, 6]).default(4) })),
   floatingIps: list(floatingIp),
 });
 
@@ -47,11 +51,19 @@ const server = z.strictObject({
   zone: name.optional(),
   hostname: name.optional(),
   system: z.enum(["linux", "other", "windows"]).optional(),
+  /** The source's own word for it, such as win10. */
+  systemVersion: text.optional(),
+  /** Its number in Proxmox, if the plan comes from its VMID.conf. */
+  proxmoxVm: count.optional(),
   firmware: z.enum(["bios", "uefi"]),
   secureBoot: z.boolean().default(false),
   convert: z.boolean().default(false),
   adjust: z.boolean().default(false),
   running: z.boolean().default(true),
+  /** In OpenStack: wait until it powers itself off, or accept that Nova cuts its power. */
+  shutdown: z.enum(["force", "inside"]).optional(),
+  /** How long its old Nova waits before it cuts the power. */
+  shutdownSeconds: z.int().min(0).optional(),
   /** For the reader: how long it will be off. */
   outage: text.optional(),
   /** In boot order. */
@@ -88,6 +100,8 @@ const rule = z.strictObject({
   description: text.optional(),
 });
 
+const otherProject = z.strictObject({ project: name, domain: name.default("Default") });
+
 const project = z.strictObject({
   name: name.max(64),
   domain: name.default("Default"),
@@ -112,14 +126,22 @@ const project = z.strictObject({
   networks: list(
     z.strictObject({
       name,
+      description: text.optional(),
+      /** With all projects. */
       shared: z.boolean().optional(),
+      sharedWith: list(otherProject),
+      mtu: count.optional(),
+      dnsDomain: name.optional(),
       portSecurity: z.boolean().default(true),
       subnets: list(subnet),
     }),
   ),
+  /** Those that other projects share with this one. */
+  sharedNetworks: list(otherProject.extend({ network: name })),
   routers: list(
     z.strictObject({
       name,
+      enabled: z.boolean().default(true),
       gateway: name.optional(),
       snat: z.boolean().default(true),
       interfaces: list(z.strictObject({ network: name, address })),
