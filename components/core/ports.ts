@@ -23,6 +23,9 @@ export function portAt(
   return vip === "internal" && mode === "http" ? internalPort(cloud, port) : port;
 }
 
+/** On loopback, where the TLS proxy takes the connections to ports with a `gate`. */
+export const GATE_PORT = 16644;
+
 export const MEMCACHED_PORT = 11211;
 
 /** On loopback, where the TLS proxy leads to the cache of the controller with this index. */

@@ -99,6 +99,8 @@ export interface Port {
   readonly peers?: "hosts" | "tunnel" | "operators";
   /** The daemon also listens on the public VIP, for everybody. HAProxy has no part in that. */
   readonly public?: true;
+  /** Its daemon would accept any host's certificate. So its service redirects the port to the TLS proxy, which requires a controller's. */
+  readonly gate?: true;
   /** False if no daemon of the host listens there. */
   readonly listens?: false;
   /** It is open on this interface alone, to everybody there. They reach nothing else, and may only answer from these TCP ports. */

@@ -15,3 +15,15 @@ test.serial(
     );
   },
 );
+
+test.serial("OVN's southbound database trusts other hosts only as clients", async (t) => {
+  const check = (purpose: string, identity: string): Promise<string> =>
+    site.on(
+      "ctl1",
+      `openssl verify -no-CApath -no-CAstore -CAfile /etc/ovn/trust-southbound.pem -purpose ${purpose} /etc/ssl/openstack-ha/${identity}-root.pem 2>&1`,
+    );
+  t.regex(await site.on("ctl1", "pgrep -af ovsdb-sb.json"), /--ca-cert=\S+trust-southbound.pem/);
+  t.regex(await check("sslserver", "controller"), /OK/);
+  t.regex(await check("sslclient", "host"), /OK/);
+  await t.throwsAsync(check("sslserver", "host"));
+});

@@ -1,7 +1,7 @@
 import type { Service, Target } from "../../core/service";
 import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
-import { LOOPBACK, MEMCACHED_PORT, tunnelPort } from "../../core/ports";
-import { offersTls } from "../../core/tls-stages";
+import { GATE_PORT, LOOPBACK, MEMCACHED_PORT, tunnelPort } from "../../core/ports";
+import { offersTls, usesTls } from "../../core/tls-stages";
 import { proxyServer, section } from "../haproxy/section";
 import { offered, proxyService } from "./proxy";
 
@@ -12,6 +12,7 @@ export const tlsProxy: Service = {
   ...proxyService("tls-proxy", [IDENTITY, TRUST_CONTROLLERS], (target) => [
     ...target.services.flatMap((service) => incoming(target, service)),
     ...toCaches(target),
+    ...gate(target),
   ]),
   layer: "ha",
   roles: ["controller"],
@@ -34,6 +35,20 @@ function incoming(target: Target, { frontends = [], name, operations, ports }: S
       ...spares.map((each) => `server ${each.name} ${proxyServer(each, port)} backup`),
     ]);
   });
+}
+
+/** A connection goes on to the port that its client wanted. Its source is what lets it pass the redirection. */
+function gate({ cloud, host, services }: Target): string[] {
+  if (!usesTls(cloud) || !services.some(({ ports }) => ports.some((each) => each.gate))) return [];
+  const tls = `ssl crt ${IDENTITY} ca-file ${TRUST_CONTROLLERS} verify required`;
+  return [
+    section("listen gate", [
+      `bind ${LOOPBACK}:${GATE_PORT} transparent ${tls} no-alpn`,
+      "retries 0",
+      // ovsdb-server ends a connection that resumes a session.
+      `server daemon ${host.addresses.management} source ${LOOPBACK} ${tls} no-ssl-reuse`,
+    ]),
+  ];
 }
 
 /** OpenStack's pooled client of memcached has no TLS. */

@@ -10,6 +10,9 @@ export const ENTRANCES = {
   chassis: { port: 16650, clearPort: 6642 },
 } as const;
 
+/** gate.sh writes it. */
+export const SOUTHBOUND_TRUST = "/etc/ovn/trust-southbound.pem";
+
 type Entrance = keyof typeof ENTRANCES;
 
 export const protocolOf = (cloud: Cloud): string => (usesTls(cloud) ? "ssl" : "tcp");
@@ -57,7 +60,7 @@ export function daemonTls(cloud: Cloud): string[] {
   const trusted = {
     "nb-db": TRUST_CONTROLLERS,
     northd: TRUST_CONTROLLERS,
-    "sb-db": trustPath("hosts"),
+    "sb-db": requiresTls(cloud) ? SOUTHBOUND_TRUST : trustPath("hosts"),
   };
   return Object.entries(offersTls(cloud) ? trusted : {}).flatMap(([daemon, file]) =>
     [`ca-cert=${file}`, `cert=${identity}`, `key=${identity}`].map(

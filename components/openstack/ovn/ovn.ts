@@ -6,11 +6,13 @@ import { dropInPath, lines } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
+  type Port,
   type Service,
   type ServiceFiles,
   tcp,
 } from "../../core/service";
-import { usesTls } from "../../core/tls-stages";
+import { requiresTls, usesTls } from "../../core/tls-stages";
+import { authorities } from "../../security/identities";
 import {
   clientPort,
   commandTls,
@@ -20,11 +22,22 @@ import {
   ovnDatabase,
   protocolOf,
 } from "./connections";
+import { GATE_PARAMS, gateFiles } from "./gate";
 
 /** Ports of OVN's two databases, among themselves. */
 const DATABASES = { nb: { raft: 6643 }, sb: { raft: 6644 } } as const;
-/** A database has one list of CAs for all its ports. */
-const ANY_HOST = encrypted("TLS, a host's certificate");
+
+const PORTS: readonly Port[] = [
+  { ...tcp(0, "northbound database", CONTROLLERS_ONLY), ...ENTRANCES.nb },
+  { ...tcp(0, "southbound database", CONTROLLERS_ONLY), ...ENTRANCES.sb, gate: true },
+  {
+    ...tcp(0, "southbound database, for chassis", encrypted("TLS, a host's certificate")),
+    ...ENTRANCES.chassis,
+    from: ["controller", "compute", "network"],
+  },
+  tcp(DATABASES.nb.raft, "northbound Raft", CONTROLLERS_ONLY),
+  { ...tcp(DATABASES.sb.raft, "southbound Raft", CONTROLLERS_ONLY), gate: true },
+];
 
 const UNITS = ["ovn-northd", "ovn-ovsdb-server-nb", "ovn-ovsdb-server-sb"] as const;
 const REPAIR = "/usr/local/lib/openstack-ha/ovn-repair.sh";
@@ -51,17 +64,7 @@ export const ovn: Service = {
   operations: { backup: { script: "ovn/backup.sh" } },
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
-  ports: [
-    { ...tcp(0, "northbound database", CONTROLLERS_ONLY), ...ENTRANCES.nb },
-    { ...tcp(0, "southbound database", ANY_HOST), ...ENTRANCES.sb },
-    {
-      ...tcp(0, "southbound database, for chassis", ANY_HOST),
-      ...ENTRANCES.chassis,
-      from: ["controller", "compute", "network"],
-    },
-    tcp(DATABASES.nb.raft, "northbound Raft", CONTROLLERS_ONLY),
-    tcp(DATABASES.sb.raft, "southbound Raft", ANY_HOST),
-  ],
+  ports: PORTS,
   impacts: [
     {
       files: [
@@ -100,6 +103,7 @@ export const ovn: Service = {
       }),
     },
     start: {
+      after: ["tls-proxy.start"],
       content: ({ cloud, host, peers }) => ({
         ...withParams(check(cloud, host), {
           address: host.addresses.management,
@@ -107,8 +111,16 @@ export const ovn: Service = {
           election_ms: cloud.neutron.ovnElectionMs,
           files: Object.keys(ovnFiles(cloud, host)),
           members: peers.map(({ addresses }) => addresses.management),
+          // The gate answers also for a database that is down.
+          sb_probe_port: requiresTls(cloud) ? ENTRANCES.chassis.port : DATABASES.sb.raft,
+          ...(requiresTls(cloud) && GATE_PARAMS),
+        }),
+        ...(requiresTls(cloud) && {
+          files: gateFiles(host.addresses.management, PORTS),
+          secrets: authorities(cloud, "hosts"),
         }),
         script: [
+          ...(requiresTls(cloud) ? ["ovn/gate.sh"] : []),
           "ovn/start.sh",
           ...(usesTls(cloud) && peers.length > 1 ? ["ovn/raft-tls.sh"] : []),
         ],

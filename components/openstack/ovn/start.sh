@@ -17,6 +17,7 @@ has_majority() {
   local address port all=0 others=0
   while read -r _ address port _; do
     all=$((all + 1))
+    [[ $1 != sb ]] || port=$(param sb_probe_port)
     if [[ $address != "$own_address" ]] && timeout 2 bash -c ">/dev/tcp/$address/$port" 2>/dev/null; then others=$((others + 1)); fi
   done < <(servers "$1" "$2")
   ((all < 2 || 2 * others > all)) || {

@@ -50,7 +50,13 @@ const stepsOf = (...services: readonly string[]): string[] =>
   services.flatMap((name) => [`${name}-configure stdin`, `${name}-start stdin`]);
 
 /** With TLS, their units load the patches too. */
-const WITH_TLS = [...stepsOf("neutron-metadata"), "nova-compute-configure stdin"];
+const WITH_TLS = [
+  ...stepsOf("neutron-metadata"),
+  "nova-compute-configure stdin",
+  // The gate before OVN's southbound database.
+  "ovn-configure stdin",
+  "tls-proxy-start stdin",
+];
 
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
   // The lock file of 2026.1 has another PyMySQL.
@@ -62,9 +68,7 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
     "exporters-start stdin",
     // They load the renewed certificates.
     ...stepsOf("mariadb", "rabbitmq"),
-    ...["base-configure", "base-secrets", "metrics-proxy-start", "tls-proxy-start"].map(
-      (step) => `${step} stdin`,
-    ),
+    ...["base-configure", "base-secrets", "metrics-proxy-start"].map((step) => `${step} stdin`),
   ],
 };
 
@@ -72,7 +76,9 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 export function fixedSteps(recording: string): string[] {
   // Its check no longer asks the API for a drained host. Nothing restarts for that.
   const check = "nova-compute-start stdin";
-  return [...stepsOf(...FIXED), check, ...(FIXED_IN[recording] ?? [])]
+  // It probes its members at a port that it is given. Without TLS, nothing restarts for that.
+  const probe = "ovn-start stdin";
+  return [...stepsOf(...FIXED), check, probe, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
