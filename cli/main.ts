@@ -1,7 +1,6 @@
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import { CommanderError } from "commander";
-import { translate } from "./former";
 import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM, Problem, program } from "./program";
 import type * as backend from "./project/backend";
 import { discardAtSignals } from "../components/util/files";
@@ -19,11 +18,6 @@ process.stdout.on("error", ({ code, message }: NodeJS.ErrnoException) => {
 // There is nowhere to report this one.
 process.stderr.on("error", () => undefined);
 discardAtSignals();
-
-const { words, warnings } = translate(process.argv.slice(2), process.env);
-for (const warning of warnings) console.error(warning);
-// A command may start itself again with these.
-process.argv.splice(2, Infinity, ...words);
 
 program.parseAsync().catch((error: unknown) => {
   if (error instanceof CommanderError) {

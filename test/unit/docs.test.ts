@@ -19,7 +19,6 @@ import { RULES } from "../../components/guards/rules";
 import { parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { advisoryTables } from "./support/advisories";
 import { effectsOfOptions } from "./support/effects";
-import { formerTables } from "./support/former";
 import { meaningsIn, meaningTables } from "./support/meanings";
 import { orderTable } from "./support/order";
 import { planOf } from "./support/plan";
@@ -109,10 +108,6 @@ test("docs/alerts.md describes the alerts", (t) => {
 test("docs/commands.md describes the commands of ./cloud", (t) => {
   const file = "docs/commands.md";
   isCurrent(t, file, withSections(read(file), { commands: reference(program) }));
-});
-
-test("docs/upgrade.md lists the former commands", (t) => {
-  isCurrent(t, "docs/upgrade.md", withSections(read("docs/upgrade.md"), formerTables()));
 });
 
 test("docs/options.md describes all options, and what a change restarts (slow)", (t) => {

@@ -44,8 +44,7 @@ export function toJson(scan: Scan): string {
         seconds: took,
         ...(error === undefined ? {} : { error }),
       })),
-      // Scripts may read `recreated` by its former name.
-      drift: findings(scan).map((each) => ({ ...each, anew: each.recreated })),
+      drift: findings(scan),
     },
     null,
     1,

@@ -20,7 +20,7 @@ export function needPulumi(): void {
   const found = spawnSync("pulumi", ["version"], { encoding: "utf8" });
   if (found.status !== 0) {
     throw new Error(
-      'expected pulumi on the PATH, got none. Fix: run these tests by `npm test engine`, or first: eval "$(tools/env)"',
+      'expected pulumi on the PATH, got none. Fix: run these tests by `npm test engine`, or first: eval "$(scripts/env)"',
     );
   }
 }
