@@ -1,6 +1,7 @@
 #!/bin/sh
-# Runs inside an imported Linux, before its first boot. It makes up for two things that new hardware changes.
+# Runs inside an imported Linux, before its first boot. It makes up for what new hardware and a new cloud change.
 # PORTS has a line for each port: its MAC address, its interface's name or -, and its addresses.
+# HAS_KEY is empty unless the plan has a public key for the server.
 set -eu
 root=${ROOT-}
 
@@ -58,3 +59,24 @@ for loader in "$root"/boot/efi/EFI/*/shimx64.efi "$root"/boot/efi/EFI/*/grubx64.
   find "${loader%/*}" -maxdepth 1 \( -name grubx64.efi -o -name grub.cfg \) -exec cp {} "$fallback" \;
   cp "$loader" "$fallback/BOOTX64.EFI"
 done
+
+# cloud-init would take the server for a new one: rename it, lock its default user's password, and replace its SSH host keys.
+# An image in which cloud-init has never run is a new server.
+if [ -d "$root/etc/cloud/cloud.cfg.d" ] && [ -n "$(ls "$root/var/lib/cloud/instances" 2>/dev/null)" ]; then
+  echo 'preserve_hostname: true' >"$root/etc/cloud/cloud.cfg.d/zz-imported.cfg"
+  once=/etc/cloud/cloud.cfg.d/zz-imported-first-boot.cfg
+  printf '%s\n' 'ssh_deletekeys: false' 'ssh_pwauth: unchanged' >"$root$once"
+  user=$(cat "$root/etc/cloud/cloud.cfg" "$root"/etc/cloud/cloud.cfg.d/*.cfg |
+    awk '$1 == "default_user:" { inside = 1 } inside && $1 == "name:" { name = $2; inside = 0 } END { print name }' | tr -d "\"'")
+  if [ -z "${HAS_KEY-}" ]; then
+    echo 'users: []' >>"$root$once"
+  elif grep -q "^$user:[^!*:]" "$root/etc/shadow"; then
+    # The default user gets the key. This setting would unlock a locked password.
+    echo 'system_info: {default_user: {lock_passwd: false}}' >>"$root$once"
+  fi
+  # Servers that are later created from an image of this one need their own keys.
+  mkdir -p "$root/var/lib/cloud/scripts/per-boot"
+  # shellcheck disable=SC2016 # For the script that this writes.
+  printf '#!/bin/sh\nrm -f %s "$0"\n' "$once" >"$root/var/lib/cloud/scripts/per-boot/imported"
+  chmod +x "$root/var/lib/cloud/scripts/per-boot/imported"
+fi

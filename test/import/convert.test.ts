@@ -1,14 +1,27 @@
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
+import * as yaml from "yaml";
+import { tryConverters } from "../../cli/operations/import/convert";
 import { scriptPath } from "../../components/util/paths";
 import { MIB, rawDisk, scratch, World } from "./support/world";
 
 // The conversion, with stand-ins for virt-v2v and virt-customize, and the script that runs inside a server.
 
+const system = (name: string, osinfo = "unknown"): string =>
+  `<operatingsystem><root>/dev/sda1</root><name>${name}</name><arch>x86_64</arch><osinfo>${osinfo}</osinfo></operatingsystem>`;
+
+function setEnvironment(t: ExecutionContext, variables: Record<string, string>): void {
+  for (const [name, value] of Object.entries(variables)) {
+    const before = process.env[name];
+    process.env[name] = value;
+    t.teardown(() => void (process.env[name] = before ?? ""));
+  }
+}
+
 /** Each writes a KiB to each overlay, after it has read the disk through it. */
-function converters(t: ExecutionContext, ending = ""): void {
+function converters(t: ExecutionContext, ending = "", systems = system("linux")): void {
   const at = scratch(t);
   fs.chmodSync(at(""), 0o755);
   const script = (overlays: string, kib: number): string => `#!/bin/bash -e
@@ -26,9 +39,12 @@ ${ending}
     script(`grep -qx "PORTS='52:54:00:00:00:01 - 192.0.2.10'" "\${!#}" && echo "$@"`, 2),
     { mode: 0o755 },
   );
-  const { PATH } = process.env;
-  Object.assign(process.env, { PATH: `${at("")}:${PATH!}`, VSPHERE_PASSWORD: "secret" });
-  t.teardown(() => void (process.env.PATH = PATH));
+  fs.writeFileSync(
+    at("virt-inspector"),
+    `#!/bin/sh\necho '<operatingsystems>${systems}</operatingsystems>'`,
+    { mode: 0o755 },
+  );
+  setEnvironment(t, { PATH: `${at("")}:${process.env.PATH!}`, VSPHERE_PASSWORD: "secret" });
 }
 
 async function start(t: ExecutionContext) {
@@ -37,7 +53,7 @@ async function start(t: ExecutionContext) {
   const plan = await world.plan(raws, { network: "lan" });
   const server = Object.assign(plan.projects[0]!.servers[0]!, { adjust: true, convert: true });
   Object.assign(server.ports[0]!, { mac: "52:54:00:00:00:01", addresses: ["192.0.2.10"] });
-  return { plan, raws, world };
+  return { plan, raws, server, world };
 }
 
 test.serial(
@@ -87,7 +103,120 @@ test.serial("a converter's complaint is the error, and no volume is created", as
   t.deepEqual(world.cloud.all("volumes"), []);
 });
 
-function adjust(t: ExecutionContext, files: Record<string, string>, ports: string) {
+for (const warning of [
+  "warning: there are no virtio drivers available for this version of Windows (10.0 x86_64).\n\nThe guest will use others.",
+  "warning: there is no virtio block device driver for this version of Windows",
+  "warning: there is no virtio \nnetwork driver for this version of Windows",
+  "This guest does not have virtio drivers installed.",
+])
+  test.serial(`a conversion fails with ${warning.slice(0, 45).replace("\n", "")}`, async (t) => {
+    converters(t, `echo 'virt-v2v-in-place: ${warning}'`);
+    const { plan, world } = await start(t);
+    await t.throwsAsync(world.run(plan), {
+      message: /^web lacks virtio drivers after its conversion: virt-v2v-in-place: .*\. Fix: /,
+    });
+    t.deepEqual(world.cloud.all("volumes"), []);
+  });
+
+test.serial("the converters' other warnings reach the user", async (t) => {
+  converters(
+    t,
+    `echo "[   1.0] Opening
+\${0##*/}: warning: fstab names sdz.
+
+Look at it.
+[  12.3] Closing
+\${0##*/}: This guest has virtio drivers installed."`,
+  );
+  const { plan, world } = await start(t);
+  await world.run(plan);
+  t.deepEqual(
+    world.said.filter((line) => line.includes("virt-")),
+    ["virt-v2v-in-place", "virt-customize"].map(
+      (program) => `web: ${program}: warning: fstab names sdz. Look at it.`,
+    ),
+  );
+});
+
+for (const [what, keys, systems] of [
+  ["the plan says so", { system: "other" }, system("linux")],
+  ["inspection finds FreeBSD", { convert: false }, system("freebsd")],
+  ["FreeBSD is beside Linux", { convert: false }, system("linux") + system("freebsd")],
+] as const)
+  test.serial(`a server is copied unchanged if ${what}`, async (t) => {
+    converters(t, "", systems);
+    const { plan, raws, server, world } = await start(t);
+    Object.assign(server, keys);
+    await world.run(plan);
+    t.true(world.cloud.holds("web-0", raws[0]!));
+    t.regex(world.said.join("\n"), /^web: (.* copied unchanged|not adjusted, .* freebsd)$/m);
+  });
+
+for (const [systems, message] of [
+  [system("freebsd"), /^web: expected Linux or Windows to convert, got freebsd\. Fix: /],
+  ["", /^web: expected Linux or Windows on its disks, got no system/],
+] as const)
+  test.serial(`the check finds ${systems ? "another system" : "no system"}`, async (t) => {
+    converters(t, "", systems);
+    const { plan, world } = await start(t);
+    await t.throwsAsync(world.run(plan, { approves: false }), { message });
+  });
+
+/** A folder like the ISO of virtio-win, with the first boot's service. @returns a function that adds files to it. */
+function virtioWin(t: ExecutionContext): (...files: readonly string[]) => void {
+  const at = scratch(t);
+  fs.chmodSync(at(""), 0o755);
+  setEnvironment(t, { VIRTIO_WIN: path.relative(".", at("")), VIRT_TOOLS_DATA_DIR: at("") });
+  return (...files) => {
+    execFileSync("sh", ["-c", 'for file; do install -D /dev/null "$file"; done', "-", ...files], {
+      cwd: at(""),
+    });
+  };
+}
+
+const drivers = (folder: string): string[] => [
+  `viostor/${folder}/viostor.sys`,
+  `NetKVM/${folder}/netkvm.inf`,
+];
+
+test.serial("the check needs all that the Windows on the disk will need", async (t) => {
+  converters(t, "", system("windows", "win2k19"));
+  const { plan, world } = await start(t);
+  const refused = (message: RegExp) => t.throwsAsync(world.run(plan), { message });
+  setEnvironment(t, { VIRTIO_WIN: world.at("none.iso") });
+  await refused(/^web: Windows needs virtio drivers, and there is no .*none\.iso\. Fix: /);
+  const add = virtioWin(t);
+  add(...drivers("2k22/amd64"), ...drivers("2k19/x86"));
+  await refused(/has no disk driver for Windows 2k19 \(amd64\)\. Fix: /);
+  add(drivers("2k19/amd64")[0]!);
+  await refused(/has no network driver for Windows 2k19/);
+  add(...drivers("2k19/amd64"));
+  await refused(/^web: Windows needs .*rhsrvany\.exe/);
+  t.deepEqual(world.cloud.changes, []);
+  add("rhsrvany.exe");
+  await world.run(plan);
+  t.true(world.said.includes("web: not adjusted, because its disks have windows"));
+});
+
+test.serial("a Windows that still runs is checked by its source's description", async (t) => {
+  converters(t, "", "");
+  virtioWin(t)("rhsrvany.exe", ...["w11", "2k22"].flatMap((each) => drivers(`${each}/amd64`)));
+  const { server, world } = await start(t);
+  const disks = [{ ...server.disks[0]!, from: { vm: "vm-1", path: "web.vmdk" } }];
+  const check = (systemVersion?: string): Promise<void> =>
+    tryConverters([{ ...server, disks, system: "windows", systemVersion }], world.say);
+  for (const word of ["windows2019srvNext_64Guest", "Windows11_64", "2k22"]) await check(word);
+  t.deepEqual(world.said, []);
+  await t.throwsAsync(check("windows2019srv_64Guest"), { message: /Windows 2k19 \(amd64\)/ });
+  await t.throwsAsync(check("windows9Guest"), { message: /Windows w10 \(x86\)/ });
+  await t.throwsAsync(check("win11"), { message: /Windows 2k25 .* one of w11, 2k22, 2k25 / });
+  await check();
+  t.regex(world.said[0]!, /^web: not checked: whether the virtio drivers fit/);
+  converters(t, "", "'; echo supermin exited >&2; exit 1; '");
+  await t.throwsAsync(check("2k22"), { message: /^the converters' VM doesn't start: supermin/ });
+});
+
+function adjust(t: ExecutionContext, files: Record<string, string>, ports: string, hasKey = "") {
   const at = scratch(t);
   for (const [name, content] of Object.entries(files)) {
     fs.mkdirSync(path.dirname(at(name)), { recursive: true });
@@ -95,7 +224,7 @@ function adjust(t: ExecutionContext, files: Record<string, string>, ports: strin
   }
   const { status, stderr } = spawnSync(scriptPath("import/adjust.sh"), {
     encoding: "utf8",
-    env: { PATH: process.env.PATH, PORTS: ports, ROOT: at("") },
+    env: { PATH: process.env.PATH, HAS_KEY: hasKey, PORTS: ports, ROOT: at("") },
   });
   const rules = fs.readFileSync(at("etc/udev/rules.d/70-imported-net.rules"), "utf8");
   return {
@@ -157,4 +286,26 @@ test("a UEFI system gets a fallback loader, unless it has one", (t) => {
   };
   t.deepEqual(loaders(), ["shim", "grub"]);
   t.deepEqual(loaders({ "boot/efi/EFI/BOOT/BOOTX64.EFI": "own" }), ["own"]);
+});
+
+test("cloud-init keeps the host name, passwords and host keys of a server that has run", (t) => {
+  const image = {
+    "etc/cloud/cloud.cfg": "system_info:\n  default_user:\n    # The account\n    name: debian\n",
+    "etc/cloud/cloud.cfg.d/README": "",
+    "etc/shadow": "root:$y$1:\ndebian:!$y$2:\n",
+  };
+  const settings = (files: Record<string, string>, hasKey = ""): unknown => {
+    const folder = adjust(t, { ...image, ...files }, "", hasKey).at("etc/cloud/cloud.cfg.d");
+    const texts = fs.readdirSync(folder).map((name) => fs.readFileSync(path.join(folder, name)));
+    return yaml.parse(texts.join(""));
+  };
+  const used = { "var/lib/cloud/instances/old/sem": "" };
+  const kept = { preserve_hostname: true, ssh_deletekeys: false, ssh_pwauth: "unchanged" };
+  t.is(settings({}), null);
+  t.deepEqual(settings(used), { ...kept, users: [] });
+  t.deepEqual(settings(used, "yes"), kept);
+  t.deepEqual(settings({ ...used, "etc/shadow": "debian:$y$2:\n" }, "yes"), {
+    ...kept,
+    system_info: { default_user: { lock_passwd: false } },
+  });
 });

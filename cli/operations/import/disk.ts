@@ -6,6 +6,7 @@ import type { Json } from "../../../components/access/openstack";
 import { printable } from "../../../components/util/text";
 import type { DiskFile } from "./plan";
 import { GIB, need, output } from "./tools";
+import { checkNoWriter } from "./writers";
 
 /** Disk files on this machine. QEMU opens whatever file a header names, so this reads the header first. */
 
@@ -182,24 +183,8 @@ export async function sizeOf({ overlay: _, ...disk }: LocalDisk): Promise<number
   return (JSON.parse(said) as { "virtual-size": number })["virtual-size"];
 }
 
-/** QEMU locks this byte of a disk that it may write to. It would let others read a raw disk meanwhile. */
-const WRITE_LOCK = 101;
-
-export function checkUnused(disk: DiskFile): void {
-  const locks = [
-    ...fs.readFileSync("/proc/locks", "utf8").matchAll(/OFDLCK.*:(\d+) (\d+) (\d+)$/gm),
-  ];
-  for (const file of filesOf(disk)) {
-    const inode = String(fs.statSync(file, { bigint: true }).ino);
-    if (
-      locks.some(
-        ([, of, first, last]) =>
-          of === inode && Number(first) <= WRITE_LOCK && WRITE_LOCK <= Number(last),
-      )
-    )
-      refuse(disk, "a running VM uses it", "shut the VM down");
-  }
-}
+/** @returns what it could not check. @throws Error if something on this machine can write to it. */
+export const checkUnused = (disk: DiskFile): string[] => filesOf(disk).flatMap(checkNoWriter);
 
 export async function hasChecksum(
   { bytes = Infinity, file, offset: start = 0 }: Place,

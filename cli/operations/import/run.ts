@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import { plural, some } from "../../../components/util/text";
-import { needConverters } from "./convert";
+import { tryConverters } from "./convert";
 import { Downloads, exportedPlan } from "./download";
 import { chosen, contents, type Plan } from "./plan";
 import { Source } from "./source";
@@ -47,11 +47,11 @@ export async function runImport(
   const all = await checkTarget(target, plan, part);
   const toCopy = all.flatMap((work) => work.toCopy);
   need("prlimit", "qemu-img");
-  toCopy.forEach(needConverters);
   await source.check(
     toCopy,
     all.flatMap(({ images, volumes }) => [...images, ...volumes]),
   );
+  await tryConverters(toCopy, say);
   if (!(await approve(all.map(summaryOf)))) return;
 
   const tenants: Tenant[] = [];

@@ -1,10 +1,11 @@
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
-import { convert } from "./convert";
+import { convert, isConverted } from "./convert";
 import { checkUnused, filesOf, hasChecksum, type LocalDisk, sizeOf } from "./disk";
 import type { Downloads } from "./download";
 import type { Disk, DiskFile, Image, Plan, Server } from "./plan";
 import { openStackRemote } from "./sources/openstack/remote";
+import { checkVmOff } from "./sources/proxmox-host/local";
 import type { RemoteSource } from "./sources/remote";
 import { vSphereRemote } from "./sources/vsphere";
 import { digest, GIB, gib, type Say } from "./tools";
@@ -47,6 +48,7 @@ export class Source {
 
   /** Changes nothing. @throws Error if a server or a file isn't ready to be copied. */
   async check(servers: readonly Server[], others: readonly (Disk | Image)[]): Promise<void> {
+    for (const server of servers) await checkVmOff(server);
     for (const item of [...servers.flatMap(({ disks }) => disks), ...others]) {
       const { from } = item;
       if (!("file" in from)) continue;
@@ -62,6 +64,7 @@ export class Source {
   }
 
   async stop(server: Server): Promise<void> {
+    await checkVmOff(server);
     if (this.origin.kind !== "files") await (await this.remote()).stop(server, this.say);
   }
 
@@ -101,7 +104,7 @@ export class Source {
     await this.stop(server);
     const disks: Data[] = [];
     for (const disk of server.disks) disks.push(await this.data(disk, server));
-    if (!server.convert && !server.adjust) return disks;
+    if (!isConverted(server)) return disks;
 
     const files: LocalDisk[] = [];
     for (const { open } of disks) files.push(await open());
@@ -119,7 +122,7 @@ export class Source {
     if (!fs.existsSync(done)) {
       this.say(`${server.name}: converting`);
       this.downloads.remove(key);
-      await convert(server, files, overlays);
+      await convert(server, files, overlays, this.say);
       // No two conversions write the same bytes.
       fs.writeFileSync(done, randomUUID());
     }

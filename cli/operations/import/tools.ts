@@ -30,6 +30,7 @@ const PACKAGES = {
   "qemu-nbd": "qemu-utils",
   setpriv: "util-linux",
   "virt-customize": "guestfs-tools",
+  "virt-ls": "guestfs-tools",
   "virt-v2v-in-place": "virt-v2v nbdkit",
 } as const;
 
