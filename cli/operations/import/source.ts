@@ -86,7 +86,7 @@ export class Source {
       let file = this.downloads.find(id, version);
       if (!file) {
         this.say(`${item.name}: downloading`);
-        file = await this.downloads.save(item, version, await remote.offer(item, version));
+        file = await this.downloads.save(item, version, await remote.offer!(item, version));
         if (version !== digest(from, await remote.version(item, server)))
           throw new Error(
             `${item.name} has changed during its download. Fix: leave the source alone, and run the command again`,

@@ -31,7 +31,15 @@ const login = z.strictObject({
   host: text.regex(/^[\w:][\w.:-]*$/, "expected a host's name or address"),
   user: text.regex(/^\w[\w.@-]*$/, "expected a user's name"),
   port: count.max(65_535).optional(),
+  /** Instead of ~/.ssh/config. */
+  sshConfig: text.min(1).optional(),
 });
+
+/** `USER@HOST[:PORT]`, with an IPv6 address in brackets. */
+export function parseLogin(given: string): Login | undefined {
+  const [, user, v6, host = v6, port] = /^(.+)@(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(given) ?? [];
+  return login.safeParse({ host, user, ...(port && { port: Number(port) }) }).data;
+}
 
 export const source = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("files") }),

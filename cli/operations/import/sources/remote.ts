@@ -1,4 +1,4 @@
-import type { LiveDisk } from "../../blocks/disk";
+import type { Blocks, LiveDisk } from "../../blocks/disk";
 import type { Remote } from "../download";
 import type { Disk, Image, Server } from "../plan";
 import type { Say } from "../tools";
@@ -12,11 +12,13 @@ export interface RemoteSource {
   /** Changes when the data may have. */
   readonly version: (item: Disk | Image, server: Server | undefined) => Promise<string>;
   /** Gets it ready for a download. */
-  readonly offer: (item: Disk | Image, version: string) => Promise<Remote>;
-  /** Removes what `offer` has created. */
+  readonly offer?: (item: Disk | Image, version: string) => Promise<Remote>;
+  /** Removes what `offer` or `blocks` has created. */
   readonly release: (item: Disk | Image) => Promise<void>;
   /** Changes nothing. With it, a disk is copied from snapshots while its server runs, and `offer` isn't called. */
   readonly live?: (disk: Disk) => Promise<LiveDisk | undefined>;
+  /** Instead of `offer`: a disk whose server is off, to read in any order. */
+  readonly blocks?: (disk: Disk) => Promise<Blocks>;
   /** Ends its connections. */
   readonly close?: () => Promise<void>;
 }
