@@ -15,9 +15,13 @@ import json
 import os
 import queue
 import signal
+import socket
+import struct
 import subprocess
 import sys
+import tempfile
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Any
@@ -105,11 +109,63 @@ class Image:
         self.image.close()
 
 
+class Qemu:
+    """Reads whatever the host's QEMU can open, with its backing files. The numbers are those of NBD's protocol."""
+
+    def __init__(self, name: str, driver: str) -> None:
+        self.words, self.lock = ["-f", driver, "--", name], threading.Lock()
+        with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as connection:
+            command = ["qemu-nbd", "--read-only", f"--socket={folder}/nbd", f"--pid-file={folder}/pid", *self.words]
+            # It ends with its client.
+            self.server = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+            end = time.monotonic() + SILENT_SECONDS
+            while not os.path.exists(f"{folder}/pid"):
+                if self.server.poll() is not None or time.monotonic() > end:
+                    self.server.kill()
+                    raise RuntimeError(self.server.communicate()[1].strip() or "qemu-nbd doesn't open it")
+                time.sleep(0.02)
+            connection.connect(f"{folder}/nbd")
+            connection.settimeout(SILENT_SECONDS)
+            self.stream = connection.makefile("rwb")
+        self.stream.read(18)
+        # The flags "fixed newstyle" and "no zeroes", and the option "export name" with an empty name.
+        self.size = int(struct.unpack(">QH", self._ask(struct.pack(">I8sII", 3, b"IHAVEOPT", 1, 0), 10))[0])
+
+    def _ask(self, request: bytes, length: int) -> bytes:
+        self.stream.write(request)
+        self.stream.flush()
+        return self.stream.read(length)
+
+    def read(self, offset: int, length: int) -> bytes:
+        with self.lock:
+            head = self._ask(struct.pack(">IIQQI", 0x25609513, 0, 0, offset, length), 16)
+            if head[4:8] != bytes(4):
+                raise RuntimeError(f"qemu-nbd can't read at byte {offset}")
+            return self.stream.read(length)
+
+    def write(self, offset: int, data: bytes) -> None:
+        raise RuntimeError("it is read-only")
+
+    def changed(self, since: str | None) -> list[tuple[int, int]]:
+        done = subprocess.run(["qemu-img", "map", "--output=json", *self.words], capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise RuntimeError(done.stderr.strip() or "qemu-img map was killed")
+        return [(part["start"], part["length"]) for part in json.loads(done.stdout) if not part["zero"]]
+
+    def flush(self) -> None:
+        """Nothing was written."""
+
+    def close(self) -> None:
+        self.stream.close()
+        self.server.terminate()
+        self.server.communicate()
+
+
 class Session:
     """Each method without an underscore is a request."""
 
     def __init__(self) -> None:
-        self.disks: dict[int, File | Image] = {}
+        self.disks: dict[int, File | Image | Qemu] = {}
         self.numbers = itertools.count()
         self.clusters: dict[str, Any] = {}
         self.pools: dict[str, Any] = {}
@@ -147,7 +203,7 @@ class Session:
         finally:
             image.close()
 
-    def _keep(self, disk: File | Image) -> dict[str, int]:
+    def _keep(self, disk: File | Image | Qemu) -> dict[str, int]:
         number = next(self.numbers)
         self.disks[number] = disk
         return {"disk": number, "bytes": disk.size}
@@ -214,6 +270,9 @@ class Session:
 
     def open_file(self, path: str, writable: bool) -> dict[str, int]:
         return self._keep(File(path, writable))
+
+    def open_qemu(self, name: str, driver: str) -> dict[str, int]:
+        return self._keep(Qemu(name, driver))
 
     def changed(self, disk: int, since: str | None = None) -> list[tuple[int, int]]:
         return self.disks[disk].changed(since)

@@ -141,6 +141,11 @@ export class BlockHost {
     return (await this.open("open_file", { path, writable })).opened;
   }
 
+  /** A disk as the host's QEMU names it, for reading. */
+  async qemu(name: string, format: string): Promise<OpenDisk> {
+    return (await this.open("open_qemu", { name, driver: format })).opened;
+  }
+
   /** An image that nothing else uses, for writing. */
   async image(place: RbdImage): Promise<OpenDisk> {
     return (await this.open("open_image", { place })).opened;

@@ -6,20 +6,23 @@ import { type Machine, planOf } from "./machine";
 import { fromOpenStack } from "./openstack/describe";
 import { fromOvf } from "./ovf";
 import { fromProxmox } from "./proxmox";
+import { fromProxmoxHost } from "./proxmox-host/describe";
+import { parseProxmox } from "./proxmox-host/ssh";
 import { fromVSphere, parseVSphere } from "./vsphere";
 
 export interface PlanOptions {
   readonly project?: readonly string[];
   readonly network?: string;
   readonly thumbprint?: string;
+  readonly sshConfig?: string;
 }
 
 /** Looks at the sources of a command line. */
 export async function describe(
   sources: readonly string[],
-  { network, project = [], thumbprint }: PlanOptions,
+  { network, project = [], sshConfig, thumbprint }: PlanOptions,
 ): Promise<Draft<Plan>> {
-  const remote = sources.find((each) => /^(openstack|vsphere):/.test(each));
+  const remote = sources.find((each) => /^(openstack|proxmox|vsphere):/.test(each));
   if (remote && sources.length > 1)
     throw new Error("expected one cloud or several files, got more. Fix: write a plan for each");
   if (thumbprint && !remote?.startsWith("vsphere"))
@@ -32,6 +35,17 @@ export async function describe(
   if (project.length > 1)
     throw new Error(`expected one --project, got ${project.length}. Fix: write a plan for each`);
   const placement = { project: project[0] ?? "admin", network };
+  if (remote?.startsWith("proxmox")) {
+    const { login, pattern } = parseProxmox(remote);
+    const origin = {
+      kind: "proxmox",
+      ...login,
+      sshConfig: sshConfig && path.resolve(sshConfig),
+    } as const;
+    const { machines, notes } = await fromProxmoxHost(origin, pattern);
+    const plan = planOf(origin, machines, placement);
+    return { ...plan, notes: [...notes, ...plan.notes!] };
+  }
   if (remote) {
     const { origin, pattern } = parseVSphere(remote, thumbprint);
     return planOf(origin, await fromVSphere(origin, pattern), placement);
@@ -40,7 +54,7 @@ export async function describe(
   const missing = sources.find((each) => !fs.existsSync(each));
   if (missing)
     throw new Error(
-      `there is no file ${missing}. Fix: name files, openstack:CLOUD or vsphere://USER@HOST`,
+      `there is no file ${missing}. Fix: name files, openstack:CLOUD, proxmox://USER@HOST or vsphere://USER@HOST`,
     );
   const files = [...new Set(sources.map((each) => path.resolve(each)))];
   const disks = files.filter((file) => !/\.(conf|ov[af])$/i.test(file));
