@@ -13,31 +13,37 @@ const nodeGlobals = Object.fromEntries(
 );
 nodeGlobals.module = "writable";
 
-/** In components/, from the bottom. Each imports only from those before it, types included. docs/architecture.md says what they are for. */
-const FLOORS = (
-  "util config secrets core security release access hosts ha shared openstack operations engine guards " +
-  "services cloud extend index"
-).split(" ");
-const COMPONENTS = path.join(__dirname, "components");
+/** From the bottom. Each imports only from those before it, types included. docs/architecture.md says what they are for. */
+const FLOORS = {
+  components:
+    "util config secrets core security release access hosts ha shared openstack operations engine guards " +
+    "procedures services cloud extend index",
+  cli: "outcome terminal progress templates project operations commands program main",
+};
 
-const floorOf = (file) => path.relative(COMPONENTS, file).split(path.sep)[0].replace(/\.ts$/, "");
+/** The folder of `FLOORS` that a file is in, and its floor there. */
+function placeOf(file) {
+  const [house, floor = "index"] = path.relative(__dirname, file).split(path.sep);
+  return { house, floor: floor.replace(/\.ts$/, "") };
+}
 
 // A pattern of no-restricted-imports can't tell `../release` beside operations/backup from the floor of that name.
 const floors = {
   create(context) {
-    const own = floorOf(context.filename);
+    const { house, floor: own } = placeOf(context.filename);
+    const order = FLOORS[house].split(" ");
     const check = ({ source }) => {
       if (typeof source?.value !== "string" || !source.value.startsWith(".")) return;
-      const other = floorOf(path.resolve(path.dirname(context.filename), source.value));
-      if (FLOORS.indexOf(other) <= FLOORS.indexOf(own)) return;
-      const message = `${own} imports ${other}, which is above it. Fix: pass it in, or move it down`;
+      const other = placeOf(path.resolve(path.dirname(context.filename), source.value));
+      if (other.house !== house || order.indexOf(other.floor) <= order.indexOf(own)) return;
+      const message = `${own} imports ${other.floor}, which is above it. Fix: pass it in, or move it down`;
       context.report({ node: source, message });
     };
     return {
       "ImportDeclaration, ImportExpression, TSImportType, ExportAllDeclaration, ExportNamedDeclaration":
         check,
       Program(node) {
-        if (!FLOORS.includes(own))
+        if (!order.includes(own))
           context.report({ node, message: `${own} has no floor. Fix: add it to eslint.config.js` });
       },
     };
@@ -91,9 +97,26 @@ module.exports = tseslint.config(
     },
   },
   {
-    files: ["components/**/*.ts"],
+    files: ["{cli,components}/**/*.ts"],
     plugins: { own: { rules: { floors } } },
     rules: { "own/floors": "error" },
+  },
+  {
+    files: ["components/guards/**/*.ts"],
+    rules: {
+      "@typescript-eslint/no-restricted-imports": [
+        "error",
+        {
+          patterns: [
+            {
+              regex: "/access/ssh$",
+              importNames: ["applyOnHost"],
+              message: "Guards only look and refuse. Fix: move this to components/procedures.",
+            },
+          ],
+        },
+      ],
+    },
   },
   // Imports go one way, and the package has no tools, tests or benchmarks.
   ...Object.entries({ cli: [], plan: ["cli"], components: ["cli", "plan"] }).map(

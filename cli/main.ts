@@ -1,7 +1,8 @@
 import { createRequire } from "node:module";
 import * as path from "node:path";
 import { CommanderError } from "commander";
-import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM, Problem, program } from "./program";
+import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM, Problem } from "./outcome";
+import { program } from "./program";
 import type * as backend from "./project/backend";
 import { discardAtSignals } from "../components/util/files";
 

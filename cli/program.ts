@@ -1,5 +1,6 @@
 import { createRequire } from "node:module";
 import { Argument, Command, Help, InvalidArgumentError, Option } from "commander";
+import type { GROUPS } from "./outcome";
 import type * as environment from "./project/environment";
 import type * as inCode from "./project/in-code";
 import type * as name from "./project/name";
@@ -10,25 +11,6 @@ import type * as stackFile from "./project/stack-file";
  * All commands, for `./cloud --help` and docs/commands.md. This file loads nothing heavy: what a command does is in a file of its
  * name, which is loaded when it runs.
  */
-
-export const FOUND_PROBLEM = 1;
-export const COULD_NOT_RUN = 2;
-
-/** An error of the cloud, and not of the command. */
-export class Problem extends Error {}
-
-/** A message whose suggested commands are for the stack that it is about, and not for `dev`. */
-export function forThisStack(message: string, stack = process.env.STACK ?? "dev"): string {
-  if (stack === "dev") return message;
-  const groups = program.commands.filter(({ commands }) => commands.length > 0);
-  const names = groups.map((each) => each.name()).join("|");
-  const suggested = `\\./cloud ((${names}) [\\w-]+(?!-)|(?!(${names})\\b)\\w+)\\b(?![^;\`\\n]* -s )`;
-  return message
-    .replace(/ -s ([\w.-]*\w)(?![\w/])/g, (flag, short: string) =>
-      stack.endsWith(`/${short}`) ? ` -s ${stack}` : flag,
-    )
-    .replace(new RegExp(suggested, "g"), `$& -s ${stack}`);
-}
 
 /** Commands that need no seed, or look for a lost one themselves. */
 const WITHOUT_SEED = [
@@ -105,7 +87,7 @@ function wholeNumber(text: string): number {
   return Number(text);
 }
 
-function group(name: string, summary: string): Command {
+function group(name: (typeof GROUPS)[number], summary: string): Command {
   return program.command(name).description(summary).helpCommand(false);
 }
 

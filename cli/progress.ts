@@ -10,7 +10,7 @@ import { isLibrary } from "../components/core/shared";
 import { CLOUD } from "../components/core/state";
 import { remember } from "../components/util/once";
 import { plural } from "../components/util/text";
-import { forThisStack } from "./program";
+import { forThisStack } from "./outcome";
 import { cloudFolder } from "../components/util/paths";
 import { PHASE, isRefusal, interrupted, STOPS } from "../components/guards/messages";
 

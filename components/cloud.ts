@@ -37,6 +37,7 @@ import { checkFirstValues, firstValues, recordedValues } from "./guards/first-va
 import { refuseRsaKeys } from "./guards/host-keys";
 import { knownHosts } from "./guards/host-life";
 import { interrupted } from "./guards/messages";
+import { Sequence } from "./procedures/sequence";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
 import { siteSdk } from "./openstack/site-sdk";
@@ -76,7 +77,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 
   /** @param args Default: the options of the stack file. */
   constructor(name: string, args?: OpenStackCloudArgs, opts: pulumi.ComponentResourceOptions = {}) {
-    const { cloud, state, journal, guards } = prepare(args);
+    const { cloud, state, journal, sequence } = prepare(args);
     // Every resource waits for its parent, so nothing reaches the engine until the guards have passed.
     let open!: (passed: Promise<void>) => void;
     const gate = new Promise<void>((resolve) => (open = resolve));
@@ -105,7 +106,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       hosts: hosts(cloud, secrets, inCloud, knownHosts(state.resources)),
     };
     const releases = nextHistory(cloud, deployedHistory(state, journal));
-    this.#deployed = refusing(() => new Deployment(context, releases, guards?.batches).all());
+    this.#deployed = refusing(() => new Deployment(context, releases, sequence?.batches).all());
     this.#login = adminLogin(context);
 
     this.configuration = configurationOf(cloud);
@@ -129,12 +130,12 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       ...planned,
       ...{ configuration: this.configuration, journal: journal.entries, releases },
       firstValues: recordedValues(state) ?? firstValuesIn(cloud),
-      ...guards?.seedRecord,
+      ...sequence?.guards.seedRecord,
       ...(earlierTexts.length > 0 && { earlierTexts }),
     });
 
     open(
-      this.#guard(guards, journal, planned, resources).catch((error: unknown) => {
+      this.#guard(sequence, journal, planned, resources).catch((error: unknown) => {
         throw forOperator(error);
       }),
     );
@@ -182,22 +183,22 @@ export class OpenStackCloud extends pulumi.ComponentResource {
 
   /** Ends when the steps may begin. */
   async #guard(
-    guards: Guards | undefined,
+    sequence: Sequence | undefined,
     journal: Journal,
     planned: CloudOutputs,
     resources: PlannedInputs,
   ): Promise<void> {
     const { commands, content, steps, texts } = this.#deployed;
-    guards?.checkPlan(
+    sequence?.plan(
       steps.map(({ document }) => document),
       resources,
     );
-    if (!guards || pulumi.runtime.isDryRun()) return;
+    if (!sequence || pulumi.runtime.isDryRun()) return;
     whenInterrupted(interrupted("pulumi up"));
     const values = await new Promise<pulumi.Unwrap<CloudOutputs>>((resolve) =>
       pulumi.output(planned).apply(resolve),
     );
-    await guards.beforeSteps(values, texts.size > 0);
+    await sequence.beforeSteps(values, texts.size > 0);
     // Not `stdout`: a new step that `--target` leaves out has none either, but it keeps its inputs.
     deleteOnlyAfter(pulumi.all(commands.map(({ create }) => create)));
     // The output of a step that failed, or waited for one that did, is unknown, and then this doesn't run.
@@ -207,7 +208,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
         ...(content?.ids ?? []),
         ...Object.values(this.networkIds),
       ])
-      .apply(() => guards.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
+      .apply(() => sequence.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
   }
 }
 
@@ -233,7 +234,7 @@ function prepare(args?: OpenStackCloudArgs): {
   cloud: Cloud;
   state: State;
   journal: Journal;
-  guards?: Guards;
+  sequence?: Sequence;
 } {
   try {
     const run = pulumi.runtime.getMonitor() ?? {};
@@ -258,7 +259,7 @@ function prepare(args?: OpenStackCloudArgs): {
     if (!hasEngine()) return { cloud, state, journal };
     const guards = new Guards(cloud, source, loadStackSecrets(BUILT_IN), state, journal);
     guards.checkChange();
-    return { cloud, state, journal, guards };
+    return { cloud, state, journal, sequence: new Sequence(guards, journal) };
   } catch (error) {
     throw forOperator(error);
   }

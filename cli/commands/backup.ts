@@ -1,14 +1,12 @@
 import { Repository } from "../../components/operations/backup/client";
-import { HostError, needHostFiles, onHost } from "../../components/access/ssh";
-import { type Cloud, hostsWith, presentHosts } from "../../components/config";
-import { jobUnit } from "../../components/core/jobs";
+import { needHostFiles } from "../../components/access/ssh";
+import type { Cloud } from "../../components/config";
 import { columns } from "../../components/util/text";
-import { askAny, knownHosts } from "../../components/guards/host-life";
-import { backUpState } from "../../components/guards/state-backup";
-import { BACKUP_SECONDS } from "../../components/operations/backup/backup";
+import { knownHosts } from "../../components/guards/host-life";
+import { backUpState } from "../../components/procedures/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
 import { plainPublicKey, plainSecret } from "../../components/secrets";
-import { Problem } from "../program";
+import { runJob } from "../operations/backup-job";
 import { stackCloud } from "../project/stack";
 import { checkedSecrets, ensureSeed, findState, stackSecrets, viewState } from "../project/state";
 import { announce } from "../terminal";
@@ -69,35 +67,4 @@ async function printList(repository: Repository): Promise<void> {
       ]),
     );
   console.log(columns([["id", "time", "of", "release"], ...rows]).join("\n"));
-}
-
-/** As its timer does: on all controllers, of which one does the work. */
-export async function runJob(cloud: Cloud, kind: "backup" | "check"): Promise<void> {
-  const controllers = presentHosts(hostsWith(cloud, "controller"));
-  const result = async (): Promise<string[]> => {
-    const input = `SET wsrep_sync_wait = 1; SELECT good, COALESCE(error, '') FROM openstack_ha.backups WHERE kind = '${kind}'`;
-    return (
-      await askAny(controllers, "controller", cloud.stack, "mariadb --batch --skip-column-names", {
-        input,
-        limitSeconds: 60,
-      })
-    )
-      .trim()
-      .split("\t");
-  };
-  const [before] = await result();
-  const start = `systemctl start ${jobUnit(kind === "check" ? "backup-check" : kind)}`;
-  const answers = await Promise.all(
-    controllers.map((host) =>
-      onHost(cloud.stack, host, start, { limitSeconds: BACKUP_SECONDS + 60 }).catch(
-        (error: unknown) => {
-          if (error instanceof HostError) return `on ${host.name}: ${error.message}`;
-          throw error;
-        },
-      ),
-    ),
-  );
-  const [after, error = answers.find(Boolean) ?? "to begin"] = await result();
-  if (after === before)
-    throw new Problem(`the ${kind} failed ${error}. Fix: see ./cloud logs HOST backup`);
 }

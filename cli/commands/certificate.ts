@@ -10,7 +10,7 @@ import { offersTls } from "../../components/core/tls-stages";
 import { orderCertificate } from "../operations/acme";
 import { LAST_MONTH } from "../../components/config/security";
 import { isDue } from "../operations/renewal";
-import { forThisStack } from "../program";
+import { forThisStack } from "../outcome";
 import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
 import { certificateKey, plainAuthorities } from "../../components/guards/certificate";
 import { openStack } from "../project/engine";

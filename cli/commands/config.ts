@@ -4,7 +4,7 @@ import { formatPath } from "../../components/config/errors";
 import { setOption, unsetOption } from "../operations/config/change";
 import { checkedFiles, verdictOf } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
-import { FOUND_PROBLEM } from "../program";
+import { FOUND_PROBLEM } from "../outcome";
 import { enter } from "../project/environment";
 import { recoverLostSeed } from "../project/recovery";
 import { keyFor, throughCopy } from "../project/stack-write";

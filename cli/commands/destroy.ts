@@ -3,7 +3,7 @@ import * as path from "node:path";
 import type { Cloud } from "../../components/config";
 import { stackFile } from "../project/stack-file";
 import { announce, ask } from "../terminal";
-import { COULD_NOT_RUN } from "../program";
+import { COULD_NOT_RUN } from "../outcome";
 import { openStack, operate, forgetPending } from "../project/engine";
 import { collect, execute } from "../../components/util/process";
 import { Progress } from "../progress";

@@ -1,6 +1,6 @@
 import { OpenStack } from "../../components/access/openstack";
-import { firstServers } from "../../components/guards/first-server";
-import { Problem } from "../program";
+import { firstServers } from "../../components/procedures/first-server";
+import { Problem } from "../outcome";
 import { stackCloud } from "../project/stack";
 import { stackOutputs } from "../project/state";
 import { announce } from "../terminal";

@@ -1,14 +1,14 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import type { HostConfig } from "../../components/config";
 import { builtRoles } from "../../components/config/retired";
-import { reboot } from "../../components/guards/reboot";
+import { reboot } from "../../components/procedures/reboot";
 import { hostNetwork, type NetworkOptions } from "../operations/host-network";
 import { inspect } from "../operations/install/inspect";
 import { install, type InstallOptions } from "../operations/install/install";
 import { noteErased, wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
 import { trust } from "../operations/trust";
-import { FOUND_PROBLEM, forThisStack } from "../program";
+import { FOUND_PROBLEM, forThisStack } from "../outcome";
 import { openStack, untieContent } from "../project/engine";
 import { stackCloud } from "../project/stack";
 import { applyEdit, planHostEdit } from "../project/stack-edit";

@@ -11,7 +11,7 @@ import { type Request, runImport } from "../operations/import/run";
 import { describe, type PlanOptions } from "../operations/import/sources";
 import { cephOf } from "../operations/import/target/ceph";
 import { digest } from "../operations/import/tools";
-import { forThisStack, FOUND_PROBLEM, Problem } from "../program";
+import { forThisStack, FOUND_PROBLEM, Problem } from "../outcome";
 import { stackCloud } from "../project/stack";
 import { stackOutputs } from "../project/state";
 import { announce, confirm } from "../terminal";

@@ -3,7 +3,7 @@ import { Guests, keyFolder } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
 import { type Cloud } from "../../components/config";
 import { DEBIAN_IMAGE, DEBIAN_NEEDS, TEST_IMAGE } from "../../components/config/images";
-import { forThisStack } from "../program";
+import { forThisStack } from "../outcome";
 import { stackCloud } from "../project/stack";
 import { announce } from "../terminal";
 import { stackOutputs } from "../project/state";

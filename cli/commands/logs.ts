@@ -3,7 +3,7 @@ import { needHostFiles } from "../../components/access/ssh";
 import { findService } from "../../components/core/catalogue";
 import { asRoot } from "../../components/core/document";
 import { followRequest, requestId } from "../operations/request";
-import { FOUND_PROBLEM } from "../program";
+import { FOUND_PROBLEM } from "../outcome";
 import { stackCloud } from "../project/stack";
 import { knownHost } from "../terminal";
 import { run as ssh } from "./ssh";

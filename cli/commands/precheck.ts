@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { precheck, publicKey, table } from "../../components/guards/precheck";
 import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
 import { announce } from "../terminal";
-import { FOUND_PROBLEM, forThisStack } from "../program";
+import { FOUND_PROBLEM, forThisStack } from "../outcome";
 import { openStack } from "../project/engine";
 import { checkCertificate, checkedSecrets, ensureSeed } from "../project/state";
 

@@ -1,6 +1,6 @@
 import { writeReport } from "../operations/report";
 import { plural } from "../../components/util/text";
-import { FOUND_PROBLEM } from "../program";
+import { FOUND_PROBLEM } from "../outcome";
 import { announce } from "../terminal";
 import { openStack, operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";

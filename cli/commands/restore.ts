@@ -9,7 +9,7 @@ import { pulumi } from "../../components/core/pulumi";
 import { knownHosts } from "../../components/guards/host-life";
 import { checkBackup, isClosed, restoreObjections } from "../../components/guards/restore";
 import { skipping } from "../../components/guards/skip";
-import type { SavedState } from "../../components/guards/state-backup";
+import type { SavedState } from "../../components/procedures/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
 import { losesAllMonitors } from "../../components/shared/ceph/restored";
 import { plural } from "../../components/util/text";
@@ -18,7 +18,7 @@ import { compare as compareRecords, type Differences } from "../operations/recor
 import { look } from "../operations/records/look";
 import { obstacles, openCloud } from "../operations/records/open";
 import { applyRepairs, differenceLines } from "../operations/records/repair";
-import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
+import { COULD_NOT_RUN, FOUND_PROBLEM } from "../outcome";
 import { backendName } from "../project/backend";
 import { stackCloud } from "../project/stack";
 import { applyEdit, planEdit, planHostEdit } from "../project/stack-edit";

@@ -12,7 +12,7 @@ import {
 } from "../operations/rotation/advice";
 import { addNextSeed, forgetNextSeed, promoteSeed } from "../operations/rotation/seeds";
 import { moveStaleServers, staleServers } from "../operations/rotation/servers";
-import { COULD_NOT_RUN, FOUND_PROBLEM } from "../program";
+import { COULD_NOT_RUN, FOUND_PROBLEM } from "../outcome";
 import { unlock } from "../project/backend";
 import { recoverLostSeed, recoverSeed } from "../project/recovery";
 import { editableStack, stackCloud } from "../project/stack";

@@ -5,7 +5,7 @@ import { healthWithin } from "../../components/guards/health";
 import { healthTable } from "../../components/guards/health-table";
 import { some } from "../../components/util/text";
 import { announce } from "../terminal";
-import { FOUND_PROBLEM } from "../program";
+import { FOUND_PROBLEM } from "../outcome";
 
 interface Options {
   readonly all?: boolean;

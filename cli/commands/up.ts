@@ -5,9 +5,9 @@ import { plural } from "../../components/util/text";
 import { hostLife, knownHosts } from "../../components/guards/host-life";
 import { hasCloud } from "../../components/guards/seed";
 import { skipping } from "../../components/guards/skip";
-import { backUpState } from "../../components/guards/state-backup";
-import { secureNewCloud } from "../operations/renewal";
-import { COULD_NOT_RUN } from "../program";
+import { backUpState } from "../../components/procedures/state-backup";
+import { secureNewCloud } from "../project/new-cloud";
+import { COULD_NOT_RUN } from "../outcome";
 import { changeLines, Progress } from "../progress";
 import { unlock } from "../project/backend";
 import { forgetPending, operate, untieContent } from "../project/engine";
@@ -32,7 +32,7 @@ interface Options {
   readonly skipFirstServer?: boolean;
 }
 
-/** `pulumi up` with set-up, a question and the progress view. The guards are the program's: components/guards. */
+/** `pulumi up` with set-up, a question and the progress view. The guards are the program's: components/procedures/sequence.ts. */
 export async function run(
   name: string,
   options: Options,

@@ -13,7 +13,7 @@ import { snapshot as snapshotOption } from "../../components/operations/updates/
 import { hasEnvironment } from "../../components/release/environment";
 import { updateLock } from "../operations/lock";
 import { survey } from "../operations/survey";
-import { forThisStack } from "../program";
+import { forThisStack } from "../outcome";
 import { stackSource } from "../project/stack";
 import { writeOption } from "../project/stack-edit";
 import { namesOf } from "../project/stack-file";

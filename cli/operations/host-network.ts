@@ -6,12 +6,12 @@ import { HostError, needHostFiles } from "../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../components/config";
 import { stretched } from "../../components/core/time";
 import { sectionsOf } from "../../components/guards/precheck/facts";
-import { reboot } from "../../components/guards/reboot";
+import { reboot } from "../../components/procedures/reboot";
 import { hostLinks, NETWORK_FILES, networkFiles, RESOLVER } from "../../components/hosts/networkd";
 import { scriptPath } from "../../components/util/paths";
 import { tar } from "../../components/util/tar";
 import { quoted } from "../../components/util/text";
-import { FOUND_PROBLEM, Problem } from "../program";
+import { FOUND_PROBLEM, Problem } from "../outcome";
 import { stackCloud } from "../project/stack";
 import { confirm, knownHost } from "../terminal";
 import { BOOT_SECONDS } from "./install/installer";
@@ -131,7 +131,7 @@ export async function hostNetwork(
     await logins.run(
       host,
       `bash ${SWITCH} prepare ${seconds} && systemd-run --quiet --on-active=1 systemctl reboot`,
-      { ...now, input: tar(files) },
+      { ...now, input: await tar(files) },
     );
     session.say(host, "reboots with the new network");
     const confirm = `[ "$(${BOOT_ID})" != ${quoted(before.trim())} ] && bash ${SWITCH} confirm`;

@@ -6,7 +6,7 @@ import { type Asker, askerWith, shownCertificate } from "../../components/guards
 import { withSshConfig } from "../../components/guards/precheck/gather";
 import { answerSeconds } from "../../components/hosts/fencing";
 import { columns, plural, printable } from "../../components/util/text";
-import { COULD_NOT_RUN, FOUND_PROBLEM, forThisStack } from "../program";
+import { COULD_NOT_RUN, FOUND_PROBLEM, forThisStack } from "../outcome";
 import { openStack } from "../project/engine";
 import { cloudBeforeTls } from "../project/stack";
 import { applyEdit, planHostEdit } from "../project/stack-edit";

@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { ROOT } from "../../components/util/paths";
 import { NO_STACK, ownBackend, ownFolder, pulumi, qualified } from "../../components/core/pulumi";
-import { endOrphans } from "../../components/guards/orphans";
+import { endOrphans } from "../../components/procedures/orphans";
 import { projectName } from "./name";
 import { quoted } from "../../components/util/text";
 

@@ -9,7 +9,7 @@ import type { State } from "../../components/core/state";
 import { type KnownHost, knownHosts } from "../../components/guards/host-life";
 import { interrupted, isRefusal } from "../../components/guards/messages";
 import { tiedContent, untied } from "../../components/guards/tied-content";
-import { Problem } from "../program";
+import { Problem } from "../outcome";
 import type { Progress } from "../progress";
 import { unlock } from "./backend";
 import { viewState } from "./state";

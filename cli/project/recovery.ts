@@ -12,7 +12,7 @@ import { pulumi } from "../../components/core/pulumi";
 import { deployedCloud, readState, type State } from "../../components/core/state";
 import { recordedValues } from "../../components/guards/first-values";
 import { hasCloud, mayComeFrom, seedRecord } from "../../components/guards/seed";
-import { forThisStack } from "../program";
+import { forThisStack } from "../outcome";
 import { unlock } from "./backend";
 import { stackCloud } from "./stack";
 import { openStackFile, programArguments, projectText } from "./stack-file";

@@ -16,7 +16,7 @@ import { hasCloud, seedRefusals } from "../../components/guards/seed";
 import { isEncrypted } from "../../components/config/secret-options";
 import { pathsOf } from "../../components/config/tree";
 import { respell } from "../../components/config/spelling";
-import { secureNewCloud } from "../operations/renewal";
+import { secureNewCloud } from "./new-cloud";
 import { backendName } from "./backend";
 import { useToolchain } from "./environment";
 import { cloudBeforeTls } from "./stack";

@@ -2,27 +2,26 @@ import { once } from "node:events";
 import { type IncomingMessage, request as plainRequest } from "node:http";
 import { request, type RequestOptions } from "node:https";
 import type { Readable } from "node:stream";
-import { text } from "node:stream/consumers";
+import type { Agent } from "undici";
 import { stretched } from "../core/time";
+import { remember } from "../util/once";
 
-/** `fetch` for a text, from a server whose CA Node doesn't know. */
-export async function fetchTrusting(
-  ca: string,
-  url: string,
-  { body, headers, method, signal }: RequestInit,
-): Promise<Response> {
-  const sent = request(url, {
-    ca,
-    headers: headers as Record<string, string>,
-    method,
-    signal: signal ?? undefined,
-  });
-  const [answer] = (await once(sent.end(body), "response")) as [IncomingMessage];
-  sent.on("error", (error) => answer.destroy(error));
-  return new Response((await text(answer)) || null, {
-    headers: answer.headers as Record<string, string>,
-    status: answer.statusCode!,
-  });
+export interface Sent {
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly signal?: AbortSignal;
+}
+
+const agents = new Map<string, Agent>();
+
+/** `fetch` from a server whose CA Node doesn't know. */
+export async function fetchTrusting(ca: string, url: string, options: Sent): Promise<Response> {
+  // It is slow to load, and most commands never need it.
+  const undici = await import("undici");
+  const dispatcher = remember(agents, ca, () => new undici.Agent({ connect: { ca } }));
+  // A token must not follow a redirect to another server.
+  return undici.fetch(url, { ...options, dispatcher, redirect: "manual" });
 }
 
 /** Chosen. Glance is silent while it finishes a large image. */

@@ -1,6 +1,7 @@
 import { isIPv4 } from "node:net";
+import { Address4 } from "ip-address";
 
-/** IPv4 arithmetic on text and unsigned 32-bit numbers; pure, and all the addressing there is. */
+/** The hosts' networks, which have only IPv4. An address is a number, so that a host's id can be added to it. */
 
 /** A network as written, with the arithmetic done. */
 export interface Cidr {
@@ -13,23 +14,23 @@ export interface Cidr {
 
 /** The address as a number, or undefined where the text is no dotted quad (leading zeros are refused: some tools read them as octal). */
 export function parseAddress(text: string): number | undefined {
-  if (!isIPv4(text)) return undefined;
-  return text.split(".").reduce((sum, octet) => sum * 256 + Number(octet), 0);
+  return isIPv4(text) ? Number(new Address4(text).bigInt()) : undefined;
 }
 
 export function formatAddress(address: number): string {
-  return [24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".");
+  // A mistaken id can lead past the last address, and is refused later.
+  return Address4.fromInteger(address >>> 0).correctForm();
 }
 
 /** The network, or undefined where the text is no `a.b.c.d/n`. Host bits may be set: compare with `formatCidr`. */
 export function parseCidr(text: string): Cidr | undefined {
-  const [, addressText = "", prefixText] = /^(.*)\/(\d|[12]\d|3[0-2])$/.exec(text) ?? [];
-  const address = parseAddress(addressText);
-  if (address === undefined) return undefined;
-  const prefix = Number(prefixText);
-  const size = 2 ** (32 - prefix);
-  const base = address - (address % size);
-  return { base, prefix, last: base + size - 1 };
+  if (!isIPv4(/^(.*)\/(?:\d|[12]\d|3[0-2])$/.exec(text)?.[1] ?? "")) return undefined;
+  const network = new Address4(text);
+  return {
+    base: Number(network.startAddress().bigInt()),
+    prefix: network.subnetMask,
+    last: Number(network.endAddress().bigInt()),
+  };
 }
 
 /** `10.0.0.0/24` for `10.0.0.0/255.255.255.0`. Any other text stays. */

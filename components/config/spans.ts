@@ -1,5 +1,7 @@
 import { isIP, isIPv6, SocketAddress } from "node:net";
-import { parseAddress, withPrefix } from "./network";
+import { Address6 } from "ip-address";
+import { remember } from "../util/once";
+import { withPrefix } from "./network";
 
 /** Ranges of IPv4 or IPv6 addresses, for the networks of servers (VMs). Hosts have only IPv4: see network.ts. */
 
@@ -21,26 +23,29 @@ export function cleanRange(text: string): string {
   return whole.replace(/^[^/]+/, cleanIp);
 }
 
-function numberOf(address: string): bigint | undefined {
-  const short = parseAddress(address);
-  if (short !== undefined) return (0xffffn << 32n) + BigInt(short);
-  if (!isIPv6(address) || /[.%]/.test(address)) return undefined;
-  const [head = "", tail = ""] = address
-    .split("::")
-    .map((half) => half.replace(/(\w+):?/g, (_, group: string) => group.padStart(4, "0")));
-  return BigInt(`0x${head}${tail.padStart(32 - head.length, "0")}`);
+/** Undefined for text that Linux or Neutron would read in another way, or not at all. */
+function rangeOf(address: string, prefix?: string): Address6 | undefined {
+  const version = /:.*[.%]/.test(address) ? 0 : isIP(address);
+  const most = version === 4 ? 32 : 128;
+  if (version === 0 || Number(prefix) > most) return undefined;
+  const text = `${address}/${prefix ?? most}`;
+  return version === 4 ? Address6.fromAddress4(text) : new Address6(text);
 }
 
 /** Of an address, of `FIRST-LAST`, or of a network with its prefix. Undefined for any other text. */
 export function spanOf(text: string): Span | undefined {
-  const [, start = "", end = start, prefix] =
-    /^([^/-]+)(?:-(.+)|\/(0|[1-9]\d{0,2}))?$/.exec(text) ?? [];
-  const [first, last] = [numberOf(start), numberOf(end)];
-  if (first === undefined || last === undefined || first > last) return undefined;
-  if (prefix === undefined) return { first, last };
-  const size = 1n << BigInt((isVersion6(start) ? 128 : 32) - Number(prefix));
-  return size > 0n && first % size === 0n ? { first, last: first + size - 1n } : undefined;
+  return remember(spans, text, () => {
+    const [, start = "", end, prefix] = /^([^/-]+)(?:-(.+)|\/(0|[1-9]\d{0,2}))?$/.exec(text) ?? [];
+    const range = rangeOf(start, prefix);
+    const last = (end === undefined ? range?.endAddress() : rangeOf(end))?.bigInt();
+    const first = range?.startAddress().bigInt();
+    if (first === undefined || last === undefined) return undefined;
+    return first === range!.bigInt() && first <= last ? { first, last } : undefined;
+  });
 }
+
+/** Each host's firewall compares the same ranges. */
+const spans = new Map<string, Span | undefined>();
 
 export function contains(outer: string, inner: string): boolean {
   const [a, b] = [spanOf(outer), spanOf(inner)];

@@ -1,3 +1,4 @@
+import { XMLParser } from "fast-xml-parser";
 import { restoreOf } from "../config/restore";
 import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
@@ -344,9 +345,26 @@ export async function nodeState(
   name: string,
 ): Promise<"offline" | "online" | "unclean"> {
   const answer = await askAny(hosts, "controller", stack, "crm_mon --one-shot --output-as=xml");
-  const node = new RegExp(`<node name="${name}" [^>]*>`).exec(answer)?.[0] ?? "";
-  if (node.includes('unclean="true"')) return "unclean";
-  return node.includes('online="true"') ? "online" : "offline";
+  return stateIn(answer, name);
+}
+
+/** @param status The XML of crm_mon. */
+export function stateIn(status: string, name: string): "offline" | "online" | "unclean" {
+  const parser = new XMLParser({
+    attributeNamePrefix: "",
+    ignoreAttributes: false,
+    isArray: (tag) => tag === "node",
+  });
+  const { nodes } = (parser.parse(status) as PacemakerStatus)["pacemaker-result"];
+  const node = nodes.node.find((each) => each.name === name);
+  if (node?.unclean === "true") return "unclean";
+  return node?.online === "true" ? "online" : "offline";
+}
+
+interface PacemakerStatus {
+  readonly "pacemaker-result": {
+    readonly nodes: { readonly node: readonly Record<"name" | "online" | "unclean", string>[] };
+  };
 }
 
 type Asked = Parameters<typeof onHost>[3];

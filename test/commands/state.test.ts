@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
-import { endOrphans } from "../../components/guards/orphans";
+import { endOrphans } from "../../components/procedures/orphans";
 import { Clone, hasStack } from "./support/clone";
 
 // Which state ./cloud works on, and when it creates one.

@@ -3,7 +3,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import type { EngineEvent, OpType } from "@pulumi/pulumi/automation";
-import { forThisStack, program } from "../../cli/program";
+import { forThisStack } from "../../cli/outcome";
+import { program } from "../../cli/program";
 import { changeLines, Progress } from "../../cli/progress";
 
 // ./cloud without a cloud.

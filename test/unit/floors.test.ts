@@ -9,7 +9,8 @@ import { PACKAGE } from "../../components/util/paths";
 const eslint = new ESLint({
   cwd: PACKAGE,
   overrideConfig: [tseslint.configs.disableTypeChecked],
-  ruleFilter: ({ ruleId }) => ruleId === "own/floors",
+  ruleFilter: ({ ruleId }) =>
+    ["own/floors", "@typescript-eslint/no-restricted-imports"].includes(ruleId),
 });
 
 async function findings(file: string, text: string): Promise<string[]> {
@@ -22,6 +23,16 @@ test("ESLint refuses an import from a higher floor, also of a type (slow)", asyn
     t.deepEqual(await findings("core/a.ts", text), ["core imports services, which is above it"]);
   t.deepEqual(await findings("ha/a/a.ts", 'import "../guards"; import "../../core/url";'), []);
   t.deepEqual(await findings("new/a.ts", ""), ["new has no floor"]);
+});
+
+test("ESLint keeps the floors of cli, and what changes a host out of the guards (slow)", async (t) => {
+  t.deepEqual(await findings("../cli/project/a.ts", 'import "../operations/lock";'), [
+    "project imports operations, which is above it",
+  ]);
+  t.deepEqual(await findings("../cli/commands/a.ts", 'import "../../components/cloud";'), []);
+  const changes = 'import { applyOnHost } from "../access/ssh";';
+  t.regex((await findings("guards/a.ts", changes)).join(), /Guards only look and refuse/);
+  t.deepEqual(await findings("procedures/a.ts", changes), []);
 });
 
 test("docs/architecture.md has a line for each floor", (t) => {

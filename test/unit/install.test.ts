@@ -185,8 +185,11 @@ test("inspect adds what an entry lacks, and keeps the rest", (t) => {
   ]);
 });
 
-test("tar reads the archives that are made in memory", (t) => {
-  const input = tar({ "/etc/a": "ä".repeat(256), "/etc/ssh/key": { content: "", mode: 0o600 } });
+test("tar reads the archives that are made in memory", async (t) => {
+  const input = await tar({
+    "/etc/a": "ä".repeat(256),
+    "/etc/ssh/key": { content: "", mode: 0o600 },
+  });
   t.regex(
     execFileSync("tar", ["-tv"], { input, encoding: "utf8" }),
     /^-rw-r--r-- .* 512 .* etc\/a\n-rw------- .* 0 .* etc\/ssh\/key\n$/,

@@ -10,7 +10,7 @@ import { servicesOf } from "../../components/core/catalogue";
 import { scriptFile } from "../../components/core/document";
 import { healthTable } from "../../components/guards/health-table";
 import { hostLife } from "../../components/guards/host-life";
-import { inOrder } from "../../components/guards/rollout";
+import { inOrder } from "../../components/procedures/rollout";
 import { commandFiles, ENVIRONMENTS } from "../../components/release/environment";
 import { parsedCloud } from "../fixtures/config/fixtures";
 import { development } from "./support/clouds";

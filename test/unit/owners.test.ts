@@ -1,6 +1,6 @@
 import test from "ava";
 import { cleanUp } from "../../cli/operations/tempest-cleanup";
-import { removeLeftovers } from "../../components/guards/leftovers";
+import { removeLeftovers } from "../../components/procedures/leftovers";
 import { apiWith } from "./support/api";
 
 // The admin sees what all projects own, page by page, and names are not unique.

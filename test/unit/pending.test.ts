@@ -1,5 +1,5 @@
 import test from "ava";
-import { matching } from "../../components/guards/leftovers";
+import { matching } from "../../components/procedures/leftovers";
 
 test("only what was to be made is taken for what a killed run has left", (t) => {
   const list = [

@@ -2,7 +2,7 @@ import test from "ava";
 import type { Cloud } from "../../components/config";
 import { isEmptied, leavesCeph } from "../../components/config/storage";
 import { servicesOf } from "../../components/core/catalogue";
-import { leaveTask } from "../../components/guards/departures";
+import { leaveTask } from "../../components/procedures/depart";
 import { hostLife } from "../../components/guards/host-life";
 import { type Options, parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { planOf } from "./support/plan";

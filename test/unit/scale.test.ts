@@ -4,7 +4,7 @@ import { digest } from "../../components/util/render";
 import { Library, MANY_HOSTS, namedIn, wholeDocument } from "../../components/core/shared";
 import { leastShare } from "../../components/config/controller-size";
 import type { HostConfig } from "../../components/config";
-import { batchSize, inBatches } from "../../components/guards/batch-plan";
+import { batchSize, inBatches } from "../../components/procedures/batch-plan";
 import { parsedCloud, validOptions } from "../fixtures/config/fixtures";
 import { Room, step } from "./support/runner";
 

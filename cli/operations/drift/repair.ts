@@ -5,7 +5,7 @@ import { applyOnHost } from "../../../components/access/ssh";
 import type { Cloud, HostConfig } from "../../../components/config";
 import type { StepDocument } from "../../../components/core/document";
 import { plural } from "../../../components/util/text";
-import { batchSize, inBatches } from "../../../components/guards/batch-plan";
+import { batchSize, inBatches } from "../../../components/procedures/batch-plan";
 import { PARALLEL, runPulumi } from "../../../components/core/pulumi";
 import { SKIPPABLE, skipping } from "../../../components/guards/skip";
 import { CLOUD, withinCloud } from "../../../components/core/state";

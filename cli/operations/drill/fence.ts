@@ -4,7 +4,12 @@ import { onHost } from "../../../components/access/ssh";
 import { type HostConfig, hostsWith, presentHosts } from "../../../components/config";
 import { stretched } from "../../../components/core/time";
 import { healthWithin } from "../../../components/guards/health";
-import { BOOT_SECONDS, bootId, needHealth, needMajority } from "../../../components/guards/reboot";
+import {
+  BOOT_SECONDS,
+  bootId,
+  needHealth,
+  needMajority,
+} from "../../../components/procedures/reboot";
 import { fencingSeconds } from "../../../components/hosts/fencing";
 import type { Drill } from "./parts";
 

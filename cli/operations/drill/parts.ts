@@ -5,9 +5,9 @@ import { onHost } from "../../../components/access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../../components/config";
 import { hasOneController } from "../../../components/config/availability";
 import { localUrl } from "../../../components/core/url";
-import { moveServers, type Say } from "../../../components/guards/nova-host";
+import { moveServers, type Say } from "../../../components/procedures/nova-host";
 import { ALERTS_PORT } from "../../../components/operations/prometheus/operations";
-import { runJob } from "../../commands/backup";
+import { runJob } from "../backup-job";
 import { fence } from "./fence";
 
 /** What `./cloud drill` tries. */

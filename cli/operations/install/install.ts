@@ -195,7 +195,7 @@ async function write(
     `installs the boot loader. Secure Boot is ${facts.hasSecureBoot ? "on" : "off"}`,
   );
   await installer.write(["configure", host.ssh.user, ...disks], {
-    input: tar(systemFiles(cloud, host, hostKey)),
+    input: await tar(systemFiles(cloud, host, hostKey)),
   });
 }
 

@@ -86,7 +86,7 @@ export class Installer {
     });
     const files = logins.put(
       `${host.name}.tar`,
-      tar(installerFiles(cloud, host, key, await logins.publicKey())),
+      await tar(installerFiles(cloud, host, key, await logins.publicKey())),
     );
     // It has the installer's key, also when it is half written.
     discardAtExit(`${iso}.new`);
@@ -149,7 +149,7 @@ export class Installer {
     if (facts.way === `planned ${digest}`) return facts;
     const restart = `systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1ms systemctl restart ${SEARCH_UNIT}`;
     await this.run(`rm /etc/installer/network/* /run/installer/way && tar -xmC / && ${restart}`, {
-      input: tar(files),
+      input: await tar(files),
     });
     // A login must not end the search before it has begun.
     await eventually(

@@ -1,6 +1,6 @@
 import { cephDevices, shortName } from "../../../components/config/hosts";
 import { isEmptied } from "../../../components/config/storage";
-import { noteWipe } from "../../../components/guards/exposure";
+import { noteWipe } from "../../../components/procedures/note-exposures";
 import { ask, knownHost } from "../../terminal";
 import { diskAt, missingDisk } from "./judge";
 import { forEach, needInstallOption, Session } from "./session";

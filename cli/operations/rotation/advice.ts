@@ -3,7 +3,7 @@ import type { Cloud } from "../../../components/config";
 import { OTHER } from "../../../components/config/secret-names";
 import { readState } from "../../../components/core/state";
 import { cloudHealth } from "../../../components/guards/health";
-import { needHealth } from "../../../components/guards/reboot";
+import { needHealth } from "../../../components/procedures/reboot";
 import {
   deployedSecurity,
   securityRefusals,

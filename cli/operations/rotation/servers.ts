@@ -2,7 +2,7 @@ import { onHost } from "../../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../../components/config";
 import { uuidFor } from "../../../components/util/render";
 import { grouped, plural } from "../../../components/util/text";
-import { moveServers, type Say } from "../../../components/guards/nova-host";
+import { moveServers, type Say } from "../../../components/procedures/nova-host";
 
 /** QEMU gets Ceph's key when it starts. With a former key, it works only until it has to connect to a monitor again. */
 

@@ -12,7 +12,7 @@ import { release } from "../release/release";
 
 export const RECORD = "/etc/openstack-ha/last-update";
 
-/** It puts each host's part of the record into the plan, for previews. components/guards/rollout.ts does the work. */
+/** It puts each host's part of the record into the plan, for previews. components/procedures/rollout.ts does the work. */
 export const updates: Service = {
   name: "updates",
   layer: "operations",

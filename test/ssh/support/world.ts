@@ -84,7 +84,7 @@ export class World {
   online(...hosts: readonly string[]): void {
     fs.writeFileSync(
       this.at("cluster"),
-      hosts.map((name) => `<node name="${name}" online="true">`).join(""),
+      `<pacemaker-result><nodes>${hosts.map((name) => `<node name="${name}" online="true"/>`).join("")}</nodes></pacemaker-result>`,
     );
   }
 

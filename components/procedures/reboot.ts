@@ -3,7 +3,7 @@ import { onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
 import { isOnlyController } from "../config/availability";
 import { stretched } from "../core/time";
-import { cloudHealth, type Health, healthWithin, problems } from "./health";
+import { cloudHealth, type Health, healthWithin, problems } from "../guards/health";
 import { emptyHost, enableHost, type Say } from "./nova-host";
 
 /** Reboot hosts one at a time, without an outage: servers move away first, and the next host waits until all is healthy. */

@@ -8,8 +8,8 @@ import type { PlannedStep } from "../engine/order";
 import type { Step } from "../engine/step";
 import { plural, some } from "../util/text";
 import { batchSize, inBatches, nextBatch } from "./batch-plan";
-import { type Health, healthWithin, problems } from "./health";
-import { STOPS } from "./messages";
+import { type Health, healthWithin, problems } from "../guards/health";
+import { STOPS } from "../guards/messages";
 
 interface Checks {
   /** That a batch has to become healthy. Undefined: only the steps' own checks count. */

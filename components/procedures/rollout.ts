@@ -8,12 +8,12 @@ import { deployedCloud, type State } from "../core/state";
 import { plural } from "../util/text";
 import { APT_SCRIPTS, aptParams } from "../hosts/base/apt";
 import { updatedUnits, updateOf } from "../operations/updates/updates";
-import { type Applied, appliedSteps, dueHosts } from "./due-updates";
-import { type Health, healthWithin } from "./health";
-import { BY_MAJORITY } from "./host-life";
+import { type Applied, appliedSteps, dueHosts } from "../guards/due-updates";
+import { type Health, healthWithin } from "../guards/health";
+import { BY_MAJORITY } from "../guards/host-life";
 import { emptyHost, enableHost, type Say } from "./nova-host";
 import { hasNoSpare, needHealth, needMajority, rebootHost } from "./reboot";
-import { healthySeconds } from "./skip";
+import { healthySeconds } from "../guards/skip";
 
 /** Seconds for one phase on a host. */
 const PHASE_SECONDS = 3600;

@@ -4,7 +4,7 @@ import { type Cloud, presentHosts } from "../config";
 import { ROOT } from "../util/paths";
 import { pulumi } from "../core/pulumi";
 import { RESTIC, STATE } from "../operations/backup/repository";
-import { askAny } from "./host-life";
+import { askAny } from "../guards/host-life";
 import { readText } from "../config/text-file";
 
 /** Secrets in it stay encrypted with the stack's passphrase, which no host has. */
