@@ -68,6 +68,7 @@ test.serial(
     t.deepEqual(cloud.one("volumes", { name: "web-0" }).volume_image_metadata, {
       hw_firmware_type: "uefi",
       hw_machine_type: "q35",
+      hw_qemu_guest_agent: "yes",
     });
     t.true(cloud.holds("web-1", raws[1]!));
 

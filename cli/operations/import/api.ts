@@ -32,6 +32,8 @@ export interface ApiServer extends Named {
   readonly status: string;
   readonly "OS-EXT-STS:task_state": string | null;
   readonly "OS-EXT-SRV-ATTR:root_device_name": string | null;
+  readonly "OS-EXT-SRV-ATTR:hostname": string;
+  readonly host_status?: string;
   readonly "OS-EXT-SRV-ATTR:user_data"?: string | null;
   readonly addresses: Readonly<Record<string, readonly Texts[]>>;
   readonly config_drive: string;
@@ -41,11 +43,24 @@ export interface ApiServer extends Named {
     readonly original_name: string;
     readonly extra_specs?: Texts;
   };
-  readonly image: "" | { readonly id: string };
+  readonly image: "" | { readonly id: string; readonly properties?: Texts };
   readonly key_name: string | null;
   readonly metadata: Texts;
   readonly tags: readonly string[];
   readonly user_id: string;
+}
+
+export interface ApiAttachment {
+  readonly volumeId: string;
+  readonly device?: string | null;
+  readonly delete_on_termination: boolean;
+}
+
+/** What the hypervisor reports of a running server. */
+export interface Diagnostics {
+  readonly uptime: number;
+  readonly disk_details: readonly Record<"read_bytes" | "write_bytes", number | null>[];
+  readonly nic_details: readonly { mac_address: string; tx_packets: number | null }[];
 }
 
 export interface ApiVolume {
@@ -92,7 +107,8 @@ type Routes = readonly Readonly<Record<"destination" | "nexthop", string>>[];
 /** By the path of their lists. */
 export interface Neutron {
   networks: OfNeutron & {
-    readonly shared: boolean;
+    readonly mtu?: number;
+    readonly dns_domain?: string;
     readonly port_security_enabled?: boolean;
     readonly "router:external": boolean;
     readonly "provider:network_type"?: string;
@@ -113,16 +129,23 @@ export interface Neutron {
     readonly device_id: string;
     readonly device_owner: string;
     readonly mac_address: string;
+    readonly dns_name?: string;
+    readonly status: string;
+    readonly admin_state_up: boolean;
+    readonly extra_dhcp_opts?: readonly {
+      opt_name: string;
+      opt_value: string;
+      ip_version: 4 | 6;
+    }[];
     readonly fixed_ips: readonly Readonly<Record<"ip_address" | "subnet_id", string>>[];
     readonly security_groups: readonly string[];
     readonly port_security_enabled?: boolean;
     readonly allowed_address_pairs?: readonly Readonly<
       Record<"ip_address" | "mac_address", string>
     >[];
-    readonly "binding:vnic_type"?: string;
-    readonly trunk_details?: unknown;
   };
   routers: OfNeutron & {
+    readonly admin_state_up: boolean;
     readonly external_gateway_info: {
       readonly network_id: string;
       readonly enable_snat?: boolean;
@@ -134,7 +157,6 @@ export interface Neutron {
     readonly floating_ip_address: string;
     readonly fixed_ip_address: string | null;
     readonly port_id: string | null;
-    readonly port_forwardings?: readonly unknown[];
   };
   "security-groups": OfNeutron & {
     readonly stateful?: boolean;
@@ -175,6 +197,30 @@ export const imagesOf = (api: OpenStack, owner: string, filter: Texts = {}): Pro
 
 export const getServer = (api: OpenStack, id: string): Promise<ApiServer> =>
   api.get(COMPUTE, `/servers/${id}`, "server");
+
+export const attachmentsOf = (api: OpenStack, id: string): Promise<ApiAttachment[]> =>
+  api.get(COMPUTE, `/servers/${id}/os-volume_attachments`, "volumeAttachments");
+
+/** Such as vda, also for /dev/vda1. */
+export const deviceName = (device: string | null | undefined): string =>
+  device?.replace(/^\/dev\/|\d+$/g, "") ?? "";
+
+/** The volume that it boots from. Its image doesn't tell: a server from the snapshot of such a server has both. */
+export const rootAttachment = (
+  { "OS-EXT-SRV-ATTR:root_device_name": root }: ApiServer,
+  attachments: readonly ApiAttachment[],
+): ApiAttachment | undefined =>
+  attachments.find(({ device }) => device && deviceName(device) === deviceName(root));
+
+export const diagnosticsOf = async (api: OpenStack, id: string): Promise<Diagnostics> =>
+  (await api.ask("GET", COMPUTE, `/servers/${id}/diagnostics`)) as Diagnostics & Json;
+
+/** The newest is first. */
+export const actionsOf = (
+  api: OpenStack,
+  id: string,
+): Promise<Record<"action" | "request_id", string>[]> =>
+  api.get(COMPUTE, `/servers/${id}/os-instance-actions`, "instanceActions");
 
 export const getVolume = (api: OpenStack, id: string): Promise<ApiVolume> =>
   api.get(VOLUME, `/volumes/${id}`, "volume");

@@ -57,7 +57,7 @@ export async function runImport(
   const tenants: Tenant[] = [];
   for (const work of all) tenants.push(await ensureProject(target, work.plan));
   await ensureNetworking(
-    admin,
+    target,
     tenants,
     all.flatMap((work) => work.servers),
   );

@@ -43,7 +43,7 @@ export class Source {
     if (origin.kind === "proxmox")
       throw new Error("a Proxmox host is no source yet. Fix: name its VMID.conf");
     return (this.opened ??=
-      origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin));
+      origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin, this.say));
   }
 
   /** Changes nothing. @throws Error if a server or a file isn't ready to be copied. */

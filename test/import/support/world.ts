@@ -12,6 +12,7 @@ import { type Json, OpenStack } from "../../../components/access/openstack";
 import type { HostConfig } from "../../../components/config";
 import { sshd } from "../../ssh/support/sshd";
 import { Core, type Row } from "./cloud/core";
+import { hypervisor } from "./cloud/hypervisor";
 import { keystone, PASSWORD } from "./cloud/keystone";
 import { neutron } from "./cloud/neutron";
 import { nova } from "./cloud/nova";
@@ -71,7 +72,8 @@ export class Cloud extends Core {
   /** It has the networks external and lan. */
   static async start(t: ExecutionContext, folder: string): Promise<Cloud> {
     const cloud = new Cloud(folder);
-    for (const service of [keystone, quotas, glance, cinder, neutron, nova]) service(cloud);
+    for (const service of [keystone, quotas, glance, cinder, neutron, nova, hypervisor])
+      service(cloud);
     await cloud.listen();
     t.teardown(() => {
       cloud.close();
@@ -96,9 +98,14 @@ export class Cloud extends Core {
   }
 
   neutron(kind: string, fields: Json): Promise<Row> {
-    return this.admin.post("network", `/v2.0/${kind.replaceAll("_", "-")}s`, kind, {
-      [kind]: fields,
-    });
+    return this.admin.post(
+      "network",
+      `/v2.0/${kind.replaceAll("_", "-").replace(/y$/, "ie")}s`,
+      kind,
+      {
+        [kind]: fields,
+      },
+    );
   }
 
   volume(name: string): string {
@@ -161,6 +168,7 @@ exec ${real} "\${words[@]/--cache=none/--cache=${cache}}" "${folder}/\${BASH_REM
 export class World {
   readonly said: string[] = [];
   readonly ceph: Ceph;
+  onSay?: (line: string) => void;
 
   private constructor(
     readonly at: (name: string) => string,
@@ -180,7 +188,10 @@ export class World {
     return readPlan(this.at("import.yaml"));
   }
 
-  readonly say = (line: string): void => void this.said.push(line);
+  readonly say = (line: string): void => {
+    this.said.push(line);
+    this.onSay?.(line);
+  };
 
   run(
     plan: Plan,

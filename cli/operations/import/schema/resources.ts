@@ -14,8 +14,8 @@ const disk = z.strictObject({
   from,
   /** Its exact size, as the source describes it. */
   sourceBytes: count.optional(),
-  /** At most this much of it is in use. Glance's limits count only that. */
-  dataGiB: count.optional(),
+  /** Its data is within Glance's limits, although its size isn't. */
+  fitsGlance: z.boolean().optional(),
   /** Without it, the boot disk's hw_disk_bus decides. */
   bus: z.enum(["ide", "sata", "scsi", "virtio"]).optional(),
   bootable: z.boolean().optional(),
@@ -71,6 +71,8 @@ const server = z.strictObject({
   /** In the order of its cards. */
   ports: list(port),
   publicKey: text.optional(),
+  /** It got that key at its first boot, so cloud-init leaves its keys alone. */
+  keyInstalled: z.boolean().optional(),
   configDrive: z.boolean().optional(),
   description: text.optional(),
   metadata: texts,

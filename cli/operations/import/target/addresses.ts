@@ -15,13 +15,21 @@ export function isIn(cidr: string, address: string): boolean {
   return family(first) === family(address) && range.check(address, `ipv${family(address)}`);
 }
 
+/** An IPv6 address has many spellings. */
+export const isSameAddress = (a: string, b: string): boolean =>
+  isIn(`${a}/${family(a) === 6 ? 128 : 32}`, b);
+
+/** Neutron derives its addresses from the MAC address. */
+export const isAutomatic = ({ ipv6_address_mode: mode }: Neutron["subnets"]): boolean =>
+  mode === "slaac" || mode === "dhcpv6-stateless";
+
 export interface PlannedPort extends Port {
   readonly id: string;
   readonly name: string;
 }
 
 export const portsOfServer = ({ id, name, ports }: Server): PlannedPort[] =>
-  ports.map((port, i) => ({ ...port, id: `${id}-port${i}`, name }));
+  ports.map((port, i) => ({ ...port, id: `${id}-port${i}`, name: port.name ?? name }));
 
 /** A project that brings networks or routers reserves the addresses of all its servers, before Neutron gives one away. */
 export function portsOf(project: Project, chosen: readonly Server[]): PlannedPort[] {

@@ -1,22 +1,19 @@
 import type { OpenStack } from "../../../../components/access/openstack";
 import { remember } from "../../../../components/util/once";
-import {
-  type ApiProject,
-  COMPUTE,
-  imagesOf,
-  neutron,
-  type Neutron,
-  serversOf,
-  VOLUME,
-  volumesOf,
-} from "../api";
+import { COMPUTE, imagesOf, neutron, type Neutron, serversOf, VOLUME, volumesOf } from "../api";
+import { checkImageSize } from "../glance";
 import type { Disk, Image, Plan, Project, Server } from "../plan";
 import { floatingIpsOf, isIn, Networks, type PlannedPort, portsOf } from "./addresses";
 import { checkGroups } from "./groups";
+import { checkServer } from "./hardware";
 import { hasImage } from "./images";
 import { allFlavors, checkFlavor } from "./projects";
+import { checkQuota, networkNeeds } from "./quotas";
+import { checkRoom } from "./room";
 import { findServer, isImported } from "./servers";
-import { findProject, marked, refuse, type Target, UNFINISHED } from "./target";
+import { plannedFor, promisedTo } from "./sharing";
+import { findProject, marked, refuse, type Target } from "./target";
+import { isTrial } from "./trial";
 import { findVolume, isCopied, routeOf } from "./volumes";
 
 /** Finds what would stop an import halfway, before any server is shut down. */
@@ -25,6 +22,8 @@ import { findVolume, isCopied, routeOf } from "./volumes";
 export interface Work {
   readonly plan: Project;
   readonly isNew: boolean;
+  /** An interrupted run has left an empty server, which takes the room of a real one. */
+  readonly hasTrial: boolean;
   readonly servers: readonly Server[];
   /** Those of them that Nova doesn't have yet. */
   readonly toCopy: readonly Server[];
@@ -32,42 +31,46 @@ export interface Work {
   readonly images: readonly Image[];
 }
 
-type Usage = Partial<Record<string, { readonly limit: number; readonly in_use: number }>>;
+/** Glance's user_storage_quota, as components/openstack/glance sets it. */
+const PROJECT_IMAGES_GIB = 1000;
 
-async function checkQuota(
+/** Neutron binds a floating IP only through a router, and that comes after the boot. */
+async function checkRouter(
   admin: OpenStack,
-  plan: Project,
-  found: ApiProject | undefined,
-  kind: "compute" | "volume",
-  needs: Record<string, number>,
+  whole: Plan,
+  networks: Networks,
+  port: PlannedPort,
+  network_id: string | undefined,
 ): Promise<void> {
-  const type = kind === "compute" ? COMPUTE : VOLUME;
-  const takesPlan = !found || found.tags.includes(UNFINISHED);
-  const defaults = await admin.get<Record<string, number>>(
-    type,
-    `/os-quota-sets/${admin.projectId}/defaults`,
-    "quota_set",
-  );
-  const usage = takesPlan
-    ? {}
-    : await admin.get<Usage>(
-        type,
-        `/os-quota-sets/${found.id}${kind === "compute" ? "/detail" : "?usage=true"}`,
-        "quota_set",
-      );
-  for (const [key, needed] of Object.entries(needs)) {
-    const { in_use: used, limit } = usage[key] ?? {
-      in_use: 0,
-      limit: plan.quotas?.[kind][key] ?? defaults[key] ?? -1,
-    };
-    const fix = takesPlan
-      ? `set quotas.${kind}.${key} in the plan`
-      : `openstack quota set --${key.replaceAll("_", "-")} ${used + needed} ${found.id}`;
-    if (limit >= 0 && needed > 0 && used + needed > limit)
+  for (const { address, network, to } of port.floatingIps) {
+    if (to && !port.addresses.includes(to))
       refuse(
-        plan.name,
-        `the import needs ${needed} of its quota ${key}, and ${Math.max(0, limit - used)} are free`,
-        fix,
+        port.name,
+        `its floating IP ${address} leads to ${to}, which it lacks`,
+        "correct to in the plan",
+      );
+    const { id } = networks.external(network);
+    const isPlanned = whole.projects
+      .flatMap(({ routers }) => routers)
+      .some(
+        ({ gateway, interfaces }) =>
+          [id, network].includes(gateway ?? "") &&
+          interfaces.some((each) => each.network === port.network),
+      );
+    if (isPlanned) continue;
+    const devices = (network_id ? await neutron(admin, "ports", { network_id }) : []).map(
+      ({ device_id }) => device_id,
+    );
+    const routers = await neutron(admin, "routers");
+    if (
+      !routers.some(
+        (each) => devices.includes(each.id) && each.external_gateway_info?.network_id === id,
+      )
+    )
+      refuse(
+        port.name,
+        `its floating IP ${address} needs a router from ${port.network} to ${network}`,
+        "add one to routers in the plan, or remove the floating IP",
       );
   }
 }
@@ -96,19 +99,18 @@ async function checkAddresses(
   for (const each of [...ports, ...links]) {
     const { addresses, name, network } = each;
     const own = plan.networks.find((one) => one.name === network);
-    const found = own ? networks.own(id, network) : networks.usable(id, network);
-    const planned =
-      own ??
-      (found
-        ? undefined
-        : whole.projects
-            .flatMap((one) => one.networks)
-            .find((one) => one.shared && one.name === network));
+    const found = own
+      ? networks.own(id, network)
+      : (networks.usable(id, network) ?? (await promisedTo(admin, networks, plan, id, network)));
+    const planned = own ?? (found ? undefined : plannedFor(whole, plan, network));
+    const owner = plan.sharedNetworks.find((one) => one.network === network)?.project;
     if (!found && !planned)
       refuse(
         name,
         `the project ${plan.name} has no network ${network}`,
-        "correct the name in the plan, or add the network to providerNetworks with shared: true",
+        owner
+          ? `import the project ${owner} first, or create the network in that project`
+          : "correct the name in the plan, import the project that shares it first, or add it to providerNetworks with shared: true",
       );
     const [subnets, there] = found ? await contents(found.id) : [[], []];
     const ranges = [...subnets, ...(planned?.subnets ?? [])].map(({ cidr }) => cidr);
@@ -152,6 +154,8 @@ async function checkAddresses(
         "change or remove it in the plan",
       );
   }
+  for (const port of ports)
+    await checkRouter(admin, whole, networks, port, networks.usable(id, port.network)?.id);
 }
 
 /** @param part The project with only what was chosen. */
@@ -171,6 +175,7 @@ async function checkProject(
   const work = {
     plan,
     isNew: !found,
+    hasTrial: servers.some(isTrial),
     servers: left,
     toCopy: left.filter((each) => (findServer(servers, each)?.status ?? "ERROR") === "ERROR"),
     volumes: part.volumes.filter((each) => !isCopied(findVolume(volumes, each))),
@@ -184,7 +189,7 @@ async function checkProject(
     "availabilityZoneInfo",
   );
   for (const server of left) {
-    checkFlavor(flavors, whole, server);
+    checkServer(server, checkFlavor(flavors, whole, server).specs);
     if (server.zone && zones.every(({ zoneName }) => zoneName !== server.zone))
       refuse(
         server.name,
@@ -196,20 +201,30 @@ async function checkProject(
     .filter((each) => !findServer(servers, each))
     .map((each) => checkFlavor(flavors, whole, each));
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+  // The run removes what an interrupted trial has left.
+  const trials = servers.filter(isTrial).map(({ flavor }) => flavor);
   await checkQuota(admin, plan, found, "compute", {
-    instances: sizes.length,
-    cores: sum(sizes.map(({ cores }) => cores)),
-    ram: sum(sizes.map(({ ram }) => ram)),
+    instances: sizes.length - trials.length,
+    cores: sum(sizes.map(({ cores }) => cores)) - sum(trials.map(({ vcpus }) => vcpus)),
+    ram: sum(sizes.map(({ ram }) => ram)) - sum(trials.map(({ ram }) => ram)),
+    // With the import's two marks.
+    metadata_items: Math.max(
+      0,
+      ...work.toCopy.map(({ metadata }) => Object.keys(metadata).length + 2),
+    ),
   });
   const disks = [...work.toCopy.flatMap((each) => each.disks), ...work.volumes];
-  for (const disk of new Map(disks.map((each) => [each.type, each])).values())
-    await routeOf(target, disk);
+  for (const same of Map.groupBy(disks, ({ type }) => type).values())
+    if (!(await routeOf(target, same[0]!)).ceph)
+      // The server of a file is off already.
+      for (const disk of same.filter(({ from }) => !("file" in from || "blank" in from)))
+        checkImageSize(disk, PROJECT_IMAGES_GIB, "this cloud's user_storage_quota of Glance");
   const gigabytes = disks
     .filter((each) => !findVolume(volumes, each))
     .map(({ sizeGiB }) => sizeGiB);
   await checkQuota(admin, plan, found, "volume", {
-    volumes: gigabytes.length,
-    gigabytes: sum(gigabytes),
+    volumes: gigabytes.length - volumes.filter(isTrial).length,
+    gigabytes: sum(gigabytes) - volumes.filter(isTrial).length,
     per_volume_gigabytes: gigabytes.reduce((a, b) => Math.max(a, b), 0),
   });
 
@@ -221,6 +236,7 @@ async function checkProject(
     ports.flatMap(({ securityGroups }) => securityGroups),
   );
   await checkAddresses(admin, whole, plan, id, ports);
+  await checkQuota(admin, plan, found, "network", await networkNeeds(admin, plan, id, ports));
   return work;
 }
 
@@ -233,5 +249,13 @@ export async function checkTarget(target: Target, whole: Plan, part: Plan): Prom
   const work: Work[] = [];
   for (const [i, plan] of whole.projects.entries())
     work.push(await checkProject(target, whole, plan, part.projects[i]!));
+  if (work.some(({ hasTrial }) => hasTrial)) return work;
+  const flavors = await allFlavors(target.admin);
+  await checkRoom(
+    target.admin,
+    work
+      .flatMap(({ toCopy }) => toCopy)
+      .map((server) => ({ server, size: checkFlavor(flavors, whole, server) })),
+  );
   return work;
 }

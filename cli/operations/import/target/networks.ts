@@ -1,9 +1,19 @@
 import type { Json, OpenStack } from "../../../../components/access/openstack";
 import { MARK, NETWORK, neutron, type Neutron } from "../api";
 import type { Project, Server, Subnet } from "../plan";
-import { family, floatingIpsOf, isIn, Networks, type PlannedPort, portsOf } from "./addresses";
+import {
+  family,
+  floatingIpsOf,
+  isAutomatic,
+  isIn,
+  isSameAddress,
+  Networks,
+  type PlannedPort,
+  portsOf,
+} from "./addresses";
 import { ensureGroups } from "./groups";
-import { marked, type Tenant } from "./target";
+import { ensureSharing } from "./sharing";
+import { marked, type Target, type Tenant } from "./target";
 
 /** Networks, ports and routers. Neutron picks free addresses for DHCP and for gateways, so those come after all planned addresses. */
 
@@ -37,20 +47,29 @@ const subnetBody = (subnet: Subnet): Json => ({
 });
 
 async function ensureNetwork(
-  admin: OpenStack,
+  { admin, say }: Target,
   tenant: Tenant,
   networks: Networks,
   plan: Project["networks"][number],
 ): Promise<void> {
-  const { name, portSecurity, shared = false } = plan;
-  const { id } =
+  const { description, dnsDomain, mtu, name, portSecurity, shared = false } = plan;
+  const { id, mtu: most = Infinity } =
     networks.own(tenant.id, name) ??
     (await create(admin, "networks", tenant, {
       name,
+      description,
       shared,
+      dns_domain: dnsDomain,
       port_security_enabled: portSecurity,
     }));
   const there = await neutron(admin, "subnets", { network_id: id });
+  // Neutron gives a new network the largest MTU that it can have.
+  if (mtu && mtu < most && there.length === 0)
+    await admin.ask("PUT", NETWORK, `/v2.0/networks/${id}`, { network: { mtu } });
+  if (mtu && mtu > most)
+    say(
+      `warning: the network ${name} has an MTU of ${most} instead of ${mtu}. Fix: lower it in the servers that don't get it by DHCP`,
+    );
   for (const subnet of plan.subnets.filter(({ cidr }) => there.every((each) => each.cidr !== cidr)))
     await create(admin, "subnets", tenant, { network_id: id, ...subnetBody(subnet) });
 }
@@ -81,20 +100,19 @@ async function ensurePorts(
     const found = there.find(({ description }) => description === marked(port.id));
     if (found?.device_id) continue;
     const network_id = networks.usable(tenant.id, port.network)!.id;
-    // Neutron derives those from the MAC address.
-    const automatic = (await neutron(admin, "subnets", { network_id })).filter(
-      ({ ipv6_address_mode: mode }) => mode === "slaac" || mode === "dhcpv6-stateless",
-    );
+    const subnets = await neutron(admin, "subnets", { network_id });
+    const automatic = subnets.filter(isAutomatic);
     const addresses = port.addresses.filter(
       (address) => !automatic.some(({ cidr }) => isIn(cidr, address)),
     );
     if (found) {
       const hasAddresses = addresses.every((address) =>
-        found.fixed_ips.some(({ ip_address }) => ip_address === address),
+        found.fixed_ips.some(({ ip_address }) => isSameAddress(ip_address, address)),
       );
       if (
         found.network_id === network_id &&
         found.mac_address === (port.mac ?? found.mac_address) &&
+        found.admin_state_up === port.enabled &&
         hasAddresses
       )
         continue;
@@ -106,8 +124,17 @@ async function ensurePorts(
       name: port.name,
       description: marked(port.id),
       mac_address: port.mac,
+      admin_state_up: port.enabled,
+      extra_dhcp_opts: port.dhcpOptions.map(({ ipVersion, name, value }) => ({
+        opt_name: name,
+        opt_value: value,
+        ip_version: ipVersion,
+      })),
+      // Nova takes a port without an address only if it was created with an empty list.
       fixed_ips:
-        port.addresses.length > 0 ? addresses.map((ip_address) => ({ ip_address })) : undefined,
+        port.addresses.length > 0 || subnets.length === 0
+          ? addresses.map((ip_address) => ({ ip_address }))
+          : undefined,
       port_security_enabled: port.portSecurity,
       security_groups: port.portSecurity ? port.securityGroups.map((name) => groups.get(name)) : [],
       allowed_address_pairs: port.allowedAddresses.map(({ address, mac }) => ({
@@ -124,7 +151,7 @@ async function ensureRouter(
   networks: Networks,
   plan: Project["routers"][number],
 ): Promise<void> {
-  const { gateway, interfaces, name, routes, snat } = plan;
+  const { enabled, gateway, interfaces, name, routes, snat } = plan;
   const external_gateway_info = gateway && {
     network_id: networks.external(gateway).id,
     enable_snat: snat,
@@ -132,7 +159,12 @@ async function ensureRouter(
   const [found] = await neutron(admin, "routers", { project_id: tenant.id, name });
   const router =
     found ??
-    (await create(admin, "routers", tenant, { name, description: MARK, external_gateway_info }));
+    (await create(admin, "routers", tenant, {
+      name,
+      description: MARK,
+      admin_state_up: enabled,
+      external_gateway_info,
+    }));
   const path = `/v2.0/routers/${router.id}`;
   for (const { address, network } of interfaces) {
     const network_id = networks.usable(tenant.id, network)!.id;
@@ -160,13 +192,16 @@ async function ensureRouter(
 }
 
 export async function ensureNetworking(
-  admin: OpenStack,
+  target: Target,
   tenants: readonly Tenant[],
   chosen: readonly Server[],
 ): Promise<void> {
+  const { admin } = target;
   const before = await Networks.of(admin);
   for (const tenant of tenants)
-    for (const each of tenant.plan.networks) await ensureNetwork(admin, tenant, before, each);
+    for (const each of tenant.plan.networks) await ensureNetwork(target, tenant, before, each);
+  const created = await Networks.of(admin);
+  for (const tenant of tenants) await ensureSharing(target, created, tenant);
   const networks = await Networks.of(admin);
   for (const tenant of tenants) {
     const ports = portsOf(tenant.plan, chosen);

@@ -57,6 +57,7 @@ export interface ApiFlavor extends Named {
   readonly vcpus: number;
   readonly ram: number;
   readonly description: string | null;
+  readonly extra_specs?: Size["specs"];
   readonly "os-flavor-access:is_public": boolean;
 }
 
@@ -142,18 +143,24 @@ export async function ensureKeyPairs({ admin, say }: Target, { keyPairs }: Plan)
   }
 }
 
+export interface Size {
+  readonly cores: number;
+  readonly ram: number;
+  readonly specs: Readonly<Record<string, string>>;
+}
+
 export function checkFlavor(
   there: readonly ApiFlavor[],
   { flavors }: Plan,
   server: Project["servers"][number],
-): { cores: number; ram: number } {
+): Size {
   const [found, planned] = [
     there.find(({ name }) => name === server.flavor),
     flavors.find(({ name }) => name === server.flavor),
   ];
   const size = found
-    ? { cores: found.vcpus, ram: found.ram }
-    : planned && { cores: planned.vcpus, ram: planned.ramMiB };
+    ? { cores: found.vcpus, ram: found.ram, specs: found.extra_specs ?? {} }
+    : planned && { cores: planned.vcpus, ram: planned.ramMiB, specs: planned.extraSpecs };
   if (!size)
     refuse(
       server.name,
@@ -164,6 +171,17 @@ export function checkFlavor(
     refuse(
       server.name,
       `expected the flavor ${server.flavor} with ${planned.vcpus} CPUs and ${planned.ramMiB} MiB, got ${size.cores} and ${size.ram}`,
+      "rename it in the plan, or remove it from flavors",
+    );
+  // An interrupted import may not have set them yet.
+  const isBare = found?.description === MARK && Object.keys(size.specs).length === 0;
+  const lacking = Object.entries(planned?.extraSpecs ?? {}).find(
+    ([key, value]) => size.specs[key] !== value,
+  );
+  if (lacking && !isBare)
+    refuse(
+      server.name,
+      `expected the flavor ${server.flavor} with ${lacking.join("=")}, got ${size.specs[lacking[0]] ?? "none"}`,
       "rename it in the plan, or remove it from flavors",
     );
   return size;

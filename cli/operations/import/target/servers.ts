@@ -11,12 +11,17 @@ import {
   serversOf,
   volumesOf,
 } from "../api";
-import type { Disk, Server } from "../plan";
+import type { Server } from "../plan";
+import { lastPowerCut, stopServer } from "../power";
 import type { Source } from "../source";
-import { SHUTDOWN_SECONDS } from "../sources/remote";
 import { portsOfServer } from "./addresses";
+import { awaitRest, watchBoot } from "./boot";
+import { bootProperties, mappingsOf, shutdownSecondsOf } from "./hardware";
 import { bindFloatingIps, portIds } from "./networks";
-import { type Target, type Tenant, UNFINISHED } from "./target";
+import { refuse, type Target, type Tenant, UNFINISHED } from "./target";
+import { tryHardware } from "./trial";
+import { userDataOf } from "./user-data";
+import { verifyBoot, verifyRecords } from "./verify";
 import { findVolume, type Volumes } from "./volumes";
 
 export const findServer = (there: readonly ApiServer[], { id }: Server): ApiServer | undefined =>
@@ -34,16 +39,6 @@ export interface Workplace {
   readonly volumes: Volumes;
 }
 
-function bootProperties({ disks, firmware }: Server): Disk["properties"] {
-  const { properties } = disks[0]!;
-  // Debian's UEFI firmware is made for q35.
-  return {
-    ...(firmware === "uefi" && { hw_machine_type: "q35" }),
-    ...properties,
-    hw_firmware_type: firmware,
-  };
-}
-
 async function copy({ source, volumes }: Workplace, server: Server): Promise<string[]> {
   const ids: string[] = [];
   for (const [i, data] of (await source.disksOf(server)).entries()) {
@@ -58,6 +53,18 @@ async function copy({ source, volumes }: Workplace, server: Server): Promise<str
 /** A server keeps its key when the key pair is gone. */
 const keyName = ({ id }: Server): string => `imported-${id.replaceAll(".", "-")}`;
 
+/** Before the source is shut down, because Nova may refuse the key. */
+async function createKeyPair({ member }: Workplace, server: Server): Promise<void> {
+  if (!server.publicKey) return;
+  await member.remove(COMPUTE, `/os-keypairs/${keyName(server)}`);
+  await member.ask("POST", COMPUTE, "/os-keypairs", {
+    keypair: { name: keyName(server), type: "ssh", public_key: server.publicKey },
+  });
+}
+
+/** From this microversion on, a host name may have dots. */
+const ANY_HOSTNAME = "2.94";
+
 async function create(
   place: Workplace,
   server: Server,
@@ -65,18 +72,14 @@ async function create(
   volumes: readonly string[],
 ): Promise<string> {
   const { member, target, tenant } = place;
-  const { configDrive, description, id, metadata, name, publicKey, tags, zone } = server;
-  if (publicKey) {
-    await member.remove(COMPUTE, `/os-keypairs/${keyName(server)}`);
-    await member.ask("POST", COMPUTE, "/os-keypairs", {
-      keypair: { name: keyName(server), type: "ssh", public_key: publicKey },
-    });
-  }
+  const { configDrive, description, hostname, id, metadata, name, publicKey, tags, zone } = server;
   const ports = await portIds(target.admin, tenant, portsOfServer(server));
   target.say(`${name}: booting`);
   const body = {
     name,
+    hostname,
     flavorRef,
+    user_data: userDataOf(server),
     description,
     tags,
     availability_zone: zone,
@@ -84,15 +87,22 @@ async function create(
     key_name: publicKey && keyName(server),
     metadata: { ...metadata, [MARK]: id, [UNFINISHED]: "true" },
     networks: ports.length > 0 ? ports.map((port) => ({ port })) : "none",
-    // None is deleted with the server yet, so a failed boot costs no copy.
-    block_device_mapping_v2: volumes.map((uuid, i) => ({
-      uuid,
-      source_type: "volume",
-      destination_type: "volume",
-      boot_index: i === 0 ? 0 : -1,
-    })),
+    block_device_mapping_v2: mappingsOf(server, volumes),
   };
-  return (await member.post<Named>(COMPUTE, "/servers", "server", { server: body })).id;
+  const answer = await member.ask("POST", COMPUTE, "/servers", { server: body }, ANY_HOSTNAME);
+  return (answer.server as Named).id;
+}
+
+/** Nova can't create a server that is off. @returns what may have gone wrong. */
+async function stopAfterBoot(
+  { admin, say }: Target,
+  server: Server,
+  id: string,
+): Promise<string[]> {
+  say(`${server.name}: shutting down after its first boot`);
+  const hasRested = await awaitRest(admin, server, id);
+  await stopServer(admin, { id, name: server.name }, API_SECONDS + shutdownSecondsOf(server));
+  return hasRested ? [] : ["that its first boot had ended, because its disks were still busy"];
 }
 
 async function finish(
@@ -102,12 +112,26 @@ async function finish(
 ): Promise<void> {
   const { admin, say } = target;
   const [path, look] = [`/servers/${id}`, () => getServer(admin, id)];
-  const { status } = await reaches(server.name, ["ACTIVE", "SHUTOFF"], API_SECONDS, look);
+  const found = await reaches(server.name, ["ACTIVE", "SHUTOFF"], API_SECONDS, look);
   source.forget(server, ...server.disks);
-  if (!server.running && status === "ACTIVE") {
-    // Nova can't create a server that is off.
-    await admin.ask("POST", COMPUTE, `${path}/action`, { "os-stop": null });
-    await reaches(server.name, ["SHUTOFF"], SHUTDOWN_SECONDS, look);
+  const isOn = found.status === "ACTIVE";
+  if (server.running && !isOn)
+    refuse(
+      server.name,
+      "expected the new server ACTIVE, got SHUTOFF",
+      `openstack server start ${id}, or set running: false in the plan. Then run the command again`,
+    );
+  const result = { admin, tenant, server, found };
+  const macs = await verifyRecords(result);
+  // Its outage ends here.
+  await bindFloatingIps(admin, tenant, portsOfServer(server));
+  if (isOn) say(`${server.name}: waiting for its system to start`);
+  const boot = isOn ? await watchBoot(admin, server, id) : undefined;
+  const { checked, unchecked } = verifyBoot(result, macs, boot);
+  if (!server.running) {
+    if (isOn) unchecked.unshift(...(await stopAfterBoot(target, server, id)));
+    if (await lastPowerCut(admin, id, shutdownSecondsOf(server)))
+      unchecked.unshift("its file systems: it ignored the power button, and Nova cut its power");
   }
   const volumes = await volumesOf(admin, tenant.id);
   for (const disk of server.disks.filter(({ deleteWithServer }) => deleteWithServer)) {
@@ -117,7 +141,6 @@ async function finish(
     });
   }
   if (server.publicKey) await member.remove(COMPUTE, `/os-keypairs/${keyName(server)}`);
-  await bindFloatingIps(admin, tenant, portsOfServer(server));
   await admin.remove(COMPUTE, `${path}/metadata/${UNFINISHED}`);
   const addresses = server.ports.flatMap((port) => [
     ...port.addresses,
@@ -126,6 +149,8 @@ async function finish(
   say(
     `${server.name}: imported as ${id}${addresses.length > 0 ? `, at ${addresses.join(", ")}` : ""}`,
   );
+  for (const line of checked) say(`${server.name}: checked: ${line}`);
+  for (const line of unchecked) say(`${server.name}: not checked: ${line}`);
 }
 
 /** Shuts it down, copies it and boots it, or goes on with that. */
@@ -138,7 +163,11 @@ export async function importServer(
   const found = findServer(await serversOf(admin, place.tenant.id), server);
   const hasFailed = found?.status === "ERROR";
   if (hasFailed) await discard(admin, COMPUTE, `/servers/${found.id}`);
-  const id =
-    found && !hasFailed ? found.id : await create(place, server, flavor, await copy(place, server));
+  let id = hasFailed ? undefined : found?.id;
+  if (!id) {
+    await tryHardware(place, server, flavor);
+    await createKeyPair(place, server);
+    id = await create(place, server, flavor, await copy(place, server));
+  }
   await finish(place, server, id);
 }

@@ -36,7 +36,7 @@ export async function findDomain(admin: OpenStack, name: string): Promise<Named 
 
 export async function findProject(
   admin: OpenStack,
-  { domain, name }: Project,
+  { domain, name }: Pick<Project, "domain" | "name">,
 ): Promise<ApiProject | undefined> {
   const found =
     (await findDomain(admin, domain)) ??

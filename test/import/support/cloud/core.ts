@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import { text } from "node:stream/consumers";
 import type { Json } from "../../../../components/access/openstack";
+import type { Moment } from "./hypervisor";
 
 /** A stand-in for OpenStack's APIs. It refuses what 2026.1 refuses of an import's requests, and pages its lists. */
 
@@ -18,6 +19,8 @@ export interface Call {
   readonly project: string;
   /** The administrator is only a member of other projects. */
   readonly isAdmin: boolean;
+  /** What follows the dot in Nova's microversion. */
+  readonly minor: number;
   readonly request: http.IncomingMessage;
   readonly response: http.ServerResponse;
 }
@@ -58,6 +61,10 @@ export class Core {
   readonly changes: string[] = [];
   /** Whether a change happens without an answer. */
   losesAnswer: (request: string) => boolean = () => false;
+  /** Of Nova's newest microversion. Xena's is 90. */
+  minor = 103;
+  /** What each server does when it boots. */
+  boot: readonly Moment[] = [];
   url = "";
   private readonly tables = new Map<string, Row[]>();
   private readonly routes: { pattern: RegExp; answer: (call: Call) => unknown }[] = [];
@@ -156,13 +163,19 @@ export class Core {
       const [, project = ""] = /^token-(.+)/.exec(String(request.headers["x-auth-token"])) ?? [];
       const isLogin = line.endsWith("/auth/tokens");
       must(project || isLogin, 401, "The request you have made requires authentication");
-      const isChange = request.method !== "GET" && !isLogin;
+      const minor = Number(
+        /^compute 2\.(\d+)/.exec(String(request.headers["openstack-api-version"]))?.[1] ?? 1,
+      );
+      must(minor <= this.minor, 406, `Version 2.${minor} is not supported by the API`);
+      const isChange =
+        request.method !== "GET" && !isLogin && !sent.includes("os-getConsoleOutput");
       const answer: unknown = await route.answer({
         ids: route.pattern.exec(line)!.slice(1).map(decodeURIComponent) as [string, string, string],
         query: Object.fromEntries(url.searchParams),
         body: JSON.parse(sent || "{}") as Json,
         project,
         isAdmin: project === "admin",
+        minor,
         request,
         response,
       });

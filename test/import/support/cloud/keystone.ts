@@ -26,16 +26,18 @@ export function keystone(cloud: Core): void {
       "Unauthorized",
     );
     // As kolla-ansible's: Keystone without its version, and Cinder by its official type.
-    const catalog = ["identity", "compute", "block-storage", "network", "image"].map((type) => ({
-      type,
-      endpoints: [
-        {
-          interface: "public",
-          region_id: "RegionOne",
-          url: `${cloud.url}/${type.replace("block-storage", "volume")}`,
-        },
-      ],
-    }));
+    const catalog = ["identity", "compute", "block-storage", "network", "image", "placement"].map(
+      (type) => ({
+        type,
+        endpoints: [
+          {
+            interface: "public",
+            region_id: "RegionOne",
+            url: `${cloud.url}/${type.replace("block-storage", "volume")}`,
+          },
+        ],
+      }),
+    );
     response
       .writeHead(201, { "X-Subject-Token": `token-${project.id}` })
       .end(JSON.stringify({ token: { catalog, project, user: { id: "root" } } }));

@@ -2,21 +2,26 @@ import { randomBytes } from "node:crypto";
 import { isIn } from "../../../../cli/operations/import/target/addresses";
 import type { Json } from "../../../../components/access/openstack";
 import { type Core, must, only, type Row } from "./core";
+import { view } from "./views";
 
 type Addresses = Record<"ip_address" | "subnet_id", string>[];
 
 const KEYS = {
-  networks: "name shared port_security_enabled router:external provider:network_type",
+  networks: "name shared dns_domain port_security_enabled router:external provider:network_type",
   subnets:
     "name network_id! cidr! ip_version! gateway_ip enable_dhcp allocation_pools dns_nameservers host_routes ipv6_address_mode ipv6_ra_mode",
   ports:
-    "name network_id! mac_address fixed_ips port_security_enabled security_groups allowed_address_pairs",
-  routers: "name external_gateway_info",
+    "name network_id! mac_address fixed_ips port_security_enabled security_groups allowed_address_pairs admin_state_up extra_dhcp_opts",
+  routers: "name admin_state_up external_gateway_info",
   floatingips: "floating_network_id! floating_ip_address",
+  "rbac-policies": "object_type! object_id! action! target_tenant!",
   "security-groups": "name stateful",
   "security-group-rules":
     "security_group_id! direction! ethertype protocol port_range_min port_range_max remote_ip_prefix remote_group_id",
 };
+
+/** With Geneve, on a network of 1500. */
+const MTU = 1442;
 
 const NO_RULE = {
   description: null,
@@ -73,6 +78,8 @@ export function neutron(cloud: Core): void {
       description: "",
       device_id: "",
       device_owner: "",
+      admin_state_up: true,
+      status: "DOWN",
       security_groups: [],
       ...fields,
       mac_address,
@@ -136,7 +143,7 @@ export function neutron(cloud: Core): void {
   const create: Record<keyof typeof KEYS, (fields: Json) => Row> = {
     networks(fields) {
       const network = cloud.add("networks", {
-        shared: false,
+        mtu: MTU,
         "router:external": false,
         "provider:network_type": "geneve",
         ...fields,
@@ -144,6 +151,7 @@ export function neutron(cloud: Core): void {
       if (network.shared)
         cloud.add("rbac-policies", {
           action: "access_as_shared",
+          object_type: "network",
           object_id: network.id,
           target_tenant: "*",
         });
@@ -198,8 +206,27 @@ export function neutron(cloud: Core): void {
       return addGroup(fields);
     },
     "security-group-rules": addRule,
+    "rbac-policies"({ action, object_id, object_type, target_tenant }) {
+      const rule = { action, object_id, object_type, target_tenant };
+      cloud.one(object_type === "network" ? "networks" : "security-groups", String(object_id));
+      must(!cloud.all("rbac-policies", rule)[0], 409, "An RBAC policy already exists");
+      return cloud.add("rbac-policies", rule);
+    },
   };
 
+  const isShared = (object_id: unknown, project: unknown): boolean =>
+    ["*", project].some(
+      (target_tenant) => cloud.all("rbac-policies", { object_id, target_tenant })[0],
+    );
+
+  cloud.on("GET /network/v2.0/ports/*", ({ ids: [id] }) => ({
+    port: view("ports", cloud.one("ports", id)),
+  }));
+  cloud.on("PUT /network/v2.0/networks/*", ({ body, ids: [id] }) => {
+    const changes = only(body, "network", "mtu");
+    must(Number(changes.mtu) <= MTU, 400, "Requested MTU is too big");
+    Object.assign(cloud.one("networks", id), changes);
+  });
   cloud.on("GET /network/v2.0/*", (call) => {
     const [[kind], { project_id }] = [call.ids, call.query];
     if (kind === "security-groups" && !cloud.all(kind, { project_id, name: "default" })[0])
@@ -207,12 +234,16 @@ export function neutron(cloud: Core): void {
     return cloud.page(
       call,
       kind.replace("-", "_"),
-      cloud.all(kind, { ...call.query, marker: undefined }),
+      cloud.all(kind, { ...call.query, marker: undefined }).map((row) => ({
+        ...view(kind, row),
+        // It is computed for the caller.
+        ...(kind === "networks" && { shared: isShared(row.id, call.project) }),
+      })),
     );
   });
   cloud.on("POST /network/v2.0/*", ({ body, ids, project }) => {
     const kind = ids[0] as keyof typeof KEYS;
-    const key = kind.replaceAll("-", "_").slice(0, -1);
+    const key = kind.replaceAll("-", "_").replace(/ies$/, "ys").slice(0, -1);
     return {
       [key]: create[kind]({
         project_id: project,

@@ -2,17 +2,64 @@ import { randomUUID } from "node:crypto";
 import * as path from "node:path";
 import type { Json } from "../../../../components/access/openstack";
 import { type Core, must, only, type Row } from "./core";
+import { buildFault, consoleOf, deviceNames } from "./hypervisor";
 import { imageFrom } from "./storage";
+import { view } from "./views";
 
 const TASK = "OS-EXT-STS:task_state";
 
 /** The disk of a server that has booted from an image. */
 export const rootFile = (cloud: Core, { id }: Row): string => path.join(cloud.folder, "vms", id);
 
-export function nova(cloud: Core): void {
-  const note = (server: Row, action: string): Row =>
-    cloud.add("actions", { server: server.id, action, request_id: randomUUID() });
+/** @param user_id None for what Nova does by itself. */
+function note(cloud: Core, server: Row, action: string, user_id: string | null = "root"): Row {
+  return cloud.add("actions", {
+    server: server.id,
+    action,
+    user_id,
+    request_id: randomUUID(),
+    events: [],
+  });
+}
 
+/** It waits for the server's own shutdown, but not for longer than its limit. */
+export function stop(cloud: Core, server: Row, user_id: string | null = "root"): void {
+  const limit = Number((server.properties as Json).os_shutdown_timeout ?? 60);
+  const seconds = user_id ? Math.min(Number(server.stopSeconds ?? 5), limit) : 0;
+  const at = (second: number): string => new Date(1000 * second).toISOString().replace("Z", "000");
+  note(cloud, server, "stop", user_id).events = [
+    { event: "compute_stop_instance", start_time: at(0), finish_time: at(seconds + 0.5) },
+  ];
+  server[TASK] = "powering-off";
+  cloud.afterLook(server, () => Object.assign(server, { status: "SHUTOFF", [TASK]: null }));
+}
+
+function shown(server: Row, minor: number): Row {
+  const properties = { ...(server.properties as Json), os_shutdown_timeout: undefined };
+  return {
+    ...(minor >= 100 && { pinned_availability_zone: null, scheduler_hints: {} }),
+    ...view("servers", server),
+    ...(minor >= 98 && server.image !== "" && { image: { ...(server.image as Json), properties } }),
+  };
+}
+
+/** @returns the host name that it gets. */
+function checkTexts({ hostname, metadata = {}, name, tags = [] }: Json, minor: number): string {
+  const pattern = minor >= 94 ? /^[\w.-]{1,255}$/ : /^[a-z\d][a-z\d-]{0,61}[a-z\d]$/i;
+  must(
+    (hostname === undefined || (minor >= 90 && pattern.test(hostname as string))) &&
+      (tags as string[]).every((tag) => /^[^,/]{1,60}$/.test(tag)) &&
+      Object.keys(metadata as Json).every((key) => /^[\w:. -]{1,255}$/.test(key)),
+    400,
+    "Invalid input for field/attribute",
+  );
+  return (hostname ??
+    String(name)
+      .toLowerCase()
+      .replace(/[^a-z\d]/g, "-")) as string;
+}
+
+export function nova(cloud: Core): void {
   cloud.on("GET /compute/os-availability-zone", () => ({
     availabilityZoneInfo: [{ zoneName: "nova" }],
   }));
@@ -90,23 +137,26 @@ export function nova(cloud: Core): void {
     cloud.page(
       call,
       "servers",
-      cloud.all("servers", {
-        project_id: call.isAdmin && call.query.all_tenants ? call.query.project_id : call.project,
-      }),
+      cloud
+        .all("servers", {
+          project_id: call.isAdmin && call.query.all_tenants ? call.query.project_id : call.project,
+        })
+        .map((each) => shown(each, call.minor)),
     ),
   );
-  cloud.on("GET /compute/servers/*", ({ ids: [id] }) => {
+  cloud.on("GET /compute/servers/*", ({ ids: [id], minor }) => {
     const server = cloud.look("servers", id);
     // Someone waits for its snapshot.
     if (server[TASK] === "image_uploading") cloud.settle();
-    return { server };
+    return { server: shown(server, minor) };
   });
-  cloud.on("POST /compute/servers", ({ body, project }) => {
+  cloud.on("POST /compute/servers", ({ body, minor, project }) => {
     const asked = only(
       body,
       "server",
-      "name! flavorRef! networks! imageRef description tags availability_zone config_drive key_name metadata block_device_mapping_v2",
+      "name! flavorRef! networks! imageRef description tags availability_zone config_drive key_name metadata block_device_mapping_v2 hostname user_data",
     );
+    const hostname = checkTexts(asked, minor);
     const flavor = cloud.one("flavors", String(asked.flavorRef));
     must(
       flavor["os-flavor-access:is_public"] === true ||
@@ -138,19 +188,35 @@ export function nova(cloud: Core): void {
       ? cloud.one("keypairs", { name: asked.key_name, user_id: "root" }).public_key
       : undefined;
     const { disk, extra_specs, name: original_name, ram, swap, vcpus } = flavor;
+    const isVolumeBacked = mappings[0]?.boot_index === 0;
+    const image = asked.imageRef
+      ? cloud.one("images", asked.imageRef as string)
+      : volumes[0]!.volume_image_metadata;
+    const properties: Json = Object.fromEntries(
+      Object.entries(image ?? {}).filter(([name]) => /^(hw_|os_(?!h|glance))/.test(name)),
+    );
+    const buses = [...(isVolumeBacked ? [] : [{}]), ...mappings].map(
+      ({ disk_bus }: Json) => disk_bus ?? properties.hw_disk_bus ?? "virtio",
+    );
+    const devices = deviceNames(buses);
     const server = cloud.add("servers", {
-      description: null,
-      key_name: null,
-      metadata: {},
-      tags: [],
-      ...asked,
+      name: asked.name,
+      networks: asked.networks,
+      description: asked.description ?? null,
+      key_name: asked.key_name ?? null,
+      metadata: asked.metadata ?? {},
+      tags: asked.tags ?? [],
+      "OS-EXT-SRV-ATTR:hostname": hostname,
+      "OS-EXT-SRV-ATTR:user_data": asked.user_data ?? null,
+      properties,
+      cards: ports.map(({ mac_address }) => mac_address),
       key,
       config_drive: asked.config_drive ? "True" : "",
       project_id: project,
       user_id: "root",
       status: "BUILD",
       [TASK]: "spawning",
-      "OS-EXT-SRV-ATTR:root_device_name": "/dev/vda",
+      "OS-EXT-SRV-ATTR:root_device_name": devices[0],
       image: asked.imageRef ? { id: asked.imageRef } : "",
       flavor: {
         disk,
@@ -161,16 +227,22 @@ export function nova(cloud: Core): void {
         swap,
         vcpus,
       },
-      addresses: {
-        all: ports.map(({ mac_address }) => ({ "OS-EXT-IPS-MAC:mac_addr": mac_address })),
-      },
+      addresses: Object.groupBy(
+        ports.map(({ mac_address }) => ({ "OS-EXT-IPS-MAC:mac_addr": mac_address })),
+        (_, i) => String(cloud.one("networks", String(ports[i]!.network_id)).name),
+      ),
     });
-    note(server, "create");
+    note(cloud, server, "create");
     for (const port of ports)
-      Object.assign(port, { device_id: server.id, device_owner: "compute:nova" });
+      Object.assign(port, {
+        device_id: server.id,
+        device_owner: "compute:nova",
+        dns_name: hostname,
+        status: port.admin_state_up ? "ACTIVE" : "DOWN",
+      });
     for (const [i, volume] of volumes.entries()) {
       Object.assign(volume, { status: "in-use", attachments: [{ server_id: server.id }] });
-      const device = `/dev/vd${"abcd"[i + Number(Boolean(asked.imageRef))]!}`;
+      const device = devices[i + Number(!isVolumeBacked)];
       cloud.add("attachments", {
         server: server.id,
         volumeId: volume.id,
@@ -178,8 +250,10 @@ export function nova(cloud: Core): void {
         delete_on_termination: mappings[i]!.delete_on_termination ?? false,
       });
     }
-    const [fault] = cloud.all("faults");
-    if (fault) cloud.drop("faults", fault);
+    const [planted] = cloud.all("faults");
+    if (planted) cloud.drop("faults", planted);
+    const message = planted?.message ?? buildFault(cloud, server, buses);
+    const fault = message ? { message } : undefined;
     cloud.afterLook(server, () =>
       Object.assign(server, { status: fault ? "ERROR" : "ACTIVE", fault, [TASK]: null }),
     );
@@ -203,8 +277,14 @@ export function nova(cloud: Core): void {
   cloud.on("GET /compute/servers/*/os-instance-actions", ({ ids: [server] }) => ({
     instanceActions: cloud.all("actions", { server }).reverse(),
   }));
+  cloud.on("GET /compute/servers/*/os-instance-actions/*", ({ ids: [server, request_id] }) => ({
+    instanceAction: cloud.one("actions", { server, request_id }),
+  }));
   cloud.on("GET /compute/servers/*/os-volume_attachments", ({ ids: [server] }) => ({
-    volumeAttachments: cloud.all("attachments", { server }).reverse(),
+    volumeAttachments: cloud
+      .all("attachments", { server })
+      .map((each) => view("attachments", each))
+      .reverse(),
   }));
   cloud.on("PUT /compute/servers/*/os-volume_attachments/*", ({ body, ids: [server, volumeId] }) =>
     Object.assign(
@@ -214,13 +294,20 @@ export function nova(cloud: Core): void {
   );
   cloud.on("POST /compute/servers/*/action", ({ body, ids: [id], project }) => {
     const [server, [action]] = [cloud.one("servers", id), Object.keys(body) as [string]];
+    if (action === "os-getConsoleOutput") return consoleOf(cloud, server);
     must(
       server[TASK] === null,
       409,
       `Cannot '${action}' instance while it is in task_state ${String(server[TASK])}`,
     );
-    note(server, action.replace("os-", ""));
     if (action === "createImage") {
+      note(cloud, server, action);
+      const device = server["OS-EXT-SRV-ATTR:root_device_name"];
+      must(
+        !cloud.all("attachments", { server: id, device })[0],
+        501,
+        "Nova would make an empty image, and snapshots in Cinder",
+      );
       server[TASK] = "image_uploading";
       const fields = {
         ...only(body, action, "name! metadata"),
@@ -231,14 +318,18 @@ export function nova(cloud: Core): void {
         image_id: imageFrom(cloud, rootFile(cloud, server), fields, () => (server[TASK] = null)).id,
       };
     }
-    const [from, to] = action === "os-stop" ? ["ACTIVE", "SHUTOFF"] : ["SHUTOFF", "ACTIVE"];
+    const from = action === "os-stop" ? "ACTIVE" : "SHUTOFF";
     must(
       server.status === from,
       409,
       `Cannot '${action}' instance while it is ${String(server.status)}`,
     );
-    server[TASK] = "powering";
-    cloud.afterLook(server, () => Object.assign(server, { status: to, [TASK]: null }));
+    if (action === "os-stop") stop(cloud, server);
+    else {
+      note(cloud, server, "start");
+      server[TASK] = "powering-on";
+      cloud.afterLook(server, () => Object.assign(server, { status: "ACTIVE", [TASK]: null }));
+    }
     return undefined;
   });
 }

@@ -39,6 +39,8 @@ export function quotas(cloud: Core): void {
     instances: sum("servers", id, () => 1),
     cores: sum("servers", id, ({ flavor }) => (flavor as Json).vcpus),
     ram: sum("servers", id, ({ flavor }) => (flavor as Json).ram),
+    network: sum("networks", id, () => 1),
+    port: sum("ports", id, () => 1),
     volumes: sum("volumes", id, () => 1),
     gigabytes: sum("volumes", id, ({ size }) => size),
   });
@@ -57,15 +59,16 @@ export function quotas(cloud: Core): void {
       Object.fromEntries(
         Object.entries(limits(id)).map(([name, limit]) => [
           name,
-          { limit, in_use: used(id)[name] ?? 0 },
+          { limit, [service === "network" ? "used" : "in_use"]: used(id)[name] ?? 0 },
         ]),
       );
     cloud.on(`GET ${path}`, ({ ids: [id], query }) => ({
       [key]: service === "volume" && query.usage ? detail(id) : { id, ...limits(id) },
     }));
-    cloud.on(`GET ${path}/defaults`, () => ({ [key]: defaults }));
-    if (service === "compute")
-      cloud.on(`GET ${path}/detail`, ({ ids: [id] }) => ({ [key]: detail(id) }));
+    const [usual, usage] = service === "network" ? ["default", "details"] : ["defaults", "detail"];
+    cloud.on(`GET ${path}/${usual}`, () => ({ [key]: defaults }));
+    if (service !== "volume")
+      cloud.on(`GET ${path}/${usage}`, ({ ids: [id] }) => ({ [key]: detail(id) }));
     cloud.on(`PUT ${path}`, ({ body, ids: [project] }) =>
       cloud.add("quotas", {
         project,

@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { pipeline } from "node:stream/promises";
 import type { Json } from "../../../../components/access/openstack";
 import { type Core, must, only, type Row } from "./core";
+import { view } from "./views";
 
 /** Glance and Cinder, with their data in files. */
 
@@ -59,6 +60,10 @@ export function glance(cloud: Core): void {
       cloud.all("images", { owner: call.query.owner, os_hidden: call.query.os_hidden === "true" }),
     ),
   );
+  cloud.on("GET /image/v2/info/usage", () => {
+    must(cloud.minor > 90, 404, "The resource could not be found");
+    return { usage: cloud.all("imageUsage")[0] ?? {} };
+  });
   cloud.on("GET /image/v2/images/*", ({ ids: [id] }) => cloud.look("images", id));
   cloud.on("DELETE /image/v2/images/*", ({ ids: [id] }) => {
     cloud.drop("images", cloud.one("images", id));
@@ -140,12 +145,16 @@ export function cinder(cloud: Core): void {
     cloud.page(
       call,
       "volumes",
-      cloud.all("volumes", {
-        project_id: call.isAdmin && call.query.all_tenants ? call.query.project_id : call.project,
-      }),
+      cloud
+        .all("volumes", {
+          project_id: call.isAdmin && call.query.all_tenants ? call.query.project_id : call.project,
+        })
+        .map((each) => view("volumes", each)),
     ),
   );
-  cloud.on("GET /volume/volumes/*", ({ ids: [id] }) => ({ volume: cloud.look("volumes", id) }));
+  cloud.on("GET /volume/volumes/*", ({ ids: [id] }) => ({
+    volume: view("volumes", cloud.look("volumes", id)),
+  }));
   cloud.on("POST /volume/volumes", ({ body, project }) => {
     const { imageRef, source_volid, volume_type, ...fields } = only(
       body,
@@ -167,6 +176,11 @@ export function cinder(cloud: Core): void {
       "os-vol-host-attr:host": null,
     });
     cloud.afterLook(volume, () => {
+      // That driver clones only what is available.
+      if (source?.volume_type === "nfs" && source.status === "in-use") {
+        volume.status = "error";
+        return;
+      }
       const from = image
         ? ["-f", String(image.disk_format), imageFile(cloud, image)]
         : source && ["-f", "raw", volumeFile(cloud, source)];

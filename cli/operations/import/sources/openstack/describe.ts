@@ -10,16 +10,18 @@ import {
   MARK,
   type Named,
   NETWORK,
-  neutron,
-  type Neutron,
   serversOf,
   VOLUME,
   volumesOf,
 } from "../../api";
 import type { Disk, Draft, Image, Plan, Project } from "../../plan";
+import { Notes } from "./account";
+import { diskOf, volumeName } from "./disks";
+import { Flavors, pick } from "./hardware";
 import { cloudsFile, logIn } from "./login";
 import { networkingOf } from "./networks";
-import { diskOf, Flavors, pick, serverOf } from "./servers";
+import { serverOf } from "./servers";
+import { Sharing } from "./sharing";
 
 /** A plan for projects of another OpenStack cloud. */
 
@@ -83,30 +85,30 @@ function imageOf(image: ApiImage): Draft<Image> {
 interface Cloud {
   readonly api: OpenStack;
   readonly flavors: Flavors;
-  readonly networks: readonly Neutron["networks"][];
+  readonly sharing: Sharing;
 }
 
 async function contentsOf(
-  { api, flavors, networks }: Cloud,
+  { api, flavors, sharing }: Cloud,
   id: string,
   notes: string[],
 ): Promise<Draft<Project>> {
   const isTemporary = ({ name }: { name: string | null }): boolean =>
     name?.startsWith(MARK) === true;
-  const networking = await networkingOf(api, id, networks);
-  notes.push(...networking.notes);
+  const fields = new Notes();
+  const networking = await networkingOf(api, id, sharing, fields);
   const volumes = (api.offers(VOLUME) ? await volumesOf(api, id) : []).filter(
     (each) => !isTemporary(each),
   );
   const servers = [];
-  for (const server of await serversOf(api, id))
-    servers.push(await serverOf({ api, flavors, networking, notes, volumes }, server));
+  for (const server of (await serversOf(api, id)).filter((each) => !isTemporary(each)))
+    servers.push(await serverOf({ api, flavors, networking, notes: fields, volumes }, server.id));
 
   const loose = volumes.filter(({ attachments }) => attachments.length === 0);
   const readable = loose.filter(({ encrypted, status }) => status === "available" && !encrypted);
   for (const each of loose.filter((one) => !readable.includes(one)))
     notes.push(
-      `the volume ${diskOf(each).name!} is ${each.encrypted ? "encrypted" : each.status}, and doesn't move`,
+      `the volume ${volumeName(each)} is ${each.encrypted ? "encrypted" : each.status}, and doesn't move`,
     );
   const types = [...new Set(volumes.map(({ volume_type }) => volume_type))];
   if (types.length > 1)
@@ -127,13 +129,15 @@ async function contentsOf(
       `the image ${each.name ?? each.id} is hidden, encrypted or without data, and doesn't move`,
     );
 
+  const detached = readable.map((each) => diskOf(each, fields));
+  notes.push(...fields.lines());
   const roots = servers.flatMap(({ disks = [] }) =>
     disks.filter(({ from }) => (from as Json).kind === "server"),
   );
   return {
     quotas: await quotasOf(api, id, roots),
     servers,
-    volumes: readable.map(diskOf),
+    volumes: detached,
     images: images.map(imageOf),
     ...networking.part,
   };
@@ -184,7 +188,13 @@ export async function fromOpenStack(cloud: string, names: readonly string[]): Pr
     names.length > 0 ? [] : all.filter((each) => !isWanted(each)).map(({ name }) => name);
   const notes = left.length > 0 ? [`these projects move only with --project: ${some(left)}`] : [];
 
-  const whole = { api, flavors: new Flavors(), networks: await neutron(api, "networks") };
+  const sharing = await Sharing.of(
+    api,
+    new Map(
+      all.map((each) => [each.id, { project: each.name, domain: domains.get(each.domain_id)! }]),
+    ),
+  );
+  const whole = { api, flavors: new Flavors(), sharing };
   const [projects, users] = [[] as Draft<Project>[], new Map<string, User>()];
   for (const { description, domain_id, id, name } of all.filter(isWanted)) {
     const own: string[] = [];

@@ -1,32 +1,28 @@
 import { ApiError, type OpenStack } from "../../../../../components/access/openstack";
 import {
-  API_SECONDS,
+  actionsOf,
   type ApiImage,
   COMPUTE,
   discard,
   getImage,
   getServer,
   getVolume,
-  ifThere,
   IMAGE,
   imagesOf,
-  MARK,
-  type Named,
   reaches,
   VOLUME,
   volumesOf,
 } from "../../api";
 import type { Remote } from "../../download";
-import { type Disk, FORMATS, type From, type Image } from "../../plan";
-import { GIB, secondsFor } from "../../tools";
-import { type RemoteSource, SHUTDOWN_SECONDS } from "../remote";
+import { type Disk, FORMATS } from "../../plan";
+import { GIB, type Say, secondsFor } from "../../tools";
+import type { RemoteSource } from "../remote";
+import { checkOldCloud } from "./check";
+import { cloneOf, placeOf, prefixOf } from "./copies";
 import { logIn, type Origin } from "./login";
+import { shutDown } from "./shutdown";
 
 /** Glance is the only API that hands out data. So each disk becomes an image for a while, in the administrator's project. */
-
-const placeOf = ({ from }: Disk | Image): Extract<From, { kind: string }> =>
-  from as Extract<From, { kind: string }>;
-const prefixOf = ({ id }: Disk | Image): string => `${MARK}-${id}@`;
 
 function remoteOf(api: OpenStack, image: ApiImage, format: Remote["format"]): Remote {
   const { id, os_hash_algo: algorithm, os_hash_value: hash, size } = image;
@@ -73,13 +69,7 @@ async function imageOf(api: OpenStack, disk: Disk, name: string): Promise<ApiIma
     });
   } else {
     // Cinder uploads no attached volume, and detaching it would spoil the way back.
-    const { size } = await getVolume(api, id);
-    const clone = await api.post<Named>(VOLUME, "/volumes", "volume", {
-      volume: { name, size, source_volid: id },
-    });
-    await reaches(`the clone of ${disk.name}`, ["available"], seconds, () =>
-      getVolume(api, clone.id),
-    );
+    const clone = await cloneOf(api, disk, name);
     // qcow2 leaves out the empty blocks.
     const upload = {
       "os-volume_upload_image": {
@@ -91,7 +81,7 @@ async function imageOf(api: OpenStack, disk: Disk, name: string): Promise<ApiIma
     image = (
       await api.post<{ image_id: string }>(
         VOLUME,
-        `/volumes/${clone.id}/action`,
+        `/volumes/${clone}/action`,
         "os-volume_upload_image",
         upload,
       )
@@ -100,63 +90,21 @@ async function imageOf(api: OpenStack, disk: Disk, name: string): Promise<ApiIma
   return reaches(`the image of ${disk.name}`, ["active"], seconds, () => getImage(api, image));
 }
 
-export async function openStackRemote(origin: Origin): Promise<RemoteSource> {
+export async function openStackRemote(origin: Origin, say: Say): Promise<RemoteSource> {
   const api = await logIn(origin);
 
-  function expect(
-    name: string,
-    found: { status: string } | undefined,
-    ...states: readonly string[]
-  ): void {
-    if (!states.includes(found?.status ?? ""))
-      throw new Error(
-        `expected ${name} ${states.join(" or ")} in ${origin.cloud}, got ${found?.status ?? "none"}. Fix: correct that, or write the plan again`,
-      );
-  }
-
-  async function checkItem(item: Disk | Image, server?: string): Promise<void> {
-    const { id, kind } = placeOf(item);
-    if (kind === "image") expect(item.name, await ifThere(getImage(api, id)), "active");
-    if (kind !== "volume") return;
-    const volume = await ifThere(getVolume(api, id));
-    const isOwn =
-      server !== undefined && volume?.attachments.every(({ server_id }) => server_id === server);
-    expect(item.name, volume, "available", ...(isOwn ? ["in-use"] : []));
-  }
+  const old = { api, cloud: origin.cloud, say, isOffered: () => Promise.resolve(true) };
 
   return {
-    async check(servers, others) {
-      for (const { disks, id, name } of servers) {
-        expect(name, await ifThere(getServer(api, id)), "ACTIVE", "SHUTOFF");
-        for (const disk of disks) await checkItem(disk, id);
-      }
-      for (const item of others) await checkItem(item);
-    },
-    async stop({ disks, id, name }, say) {
-      const look = () => getServer(api, id);
-      const seconds = secondsFor(disks[0]!.sizeGiB * GIB);
-      if (
-        (await reaches(name, ["ACTIVE", "SHUTOFF"], Math.max(seconds, API_SECONDS), look))
-          .status === "SHUTOFF"
-      )
-        return;
-      say(`${name}: shutting down in ${origin.cloud}`);
-      await api.ask("POST", COMPUTE, `/servers/${id}/action`, { "os-stop": null });
-      await reaches(name, ["SHUTOFF"], SHUTDOWN_SECONDS, look);
-    },
+    check: (servers, others) => checkOldCloud(old, servers, others),
+    stop: (server) => shutDown(api, origin.cloud, server, say),
     async version(item, server) {
       const { id, kind } = placeOf(item);
       if (kind === "image") return id;
       if (!server) return String((await getVolume(api, id)).updated_at);
-      const path = `/servers/${server.id}/os-instance-actions`;
-      const actions = await api.get<Record<"action" | "request_id", string>[]>(
-        COMPUTE,
-        path,
-        "instanceActions",
-      );
-      // The newest is first. These are what a start or a change of its disks leaves.
+      // These are what a start or a change of its disks leaves.
       return (
-        actions.find(({ action }) =>
+        (await actionsOf(api, server.id)).find(({ action }) =>
           /start|stop|reboot|rebuild|rescue|shelve|volume|^create$/.test(action),
         )?.request_id ?? ""
       );

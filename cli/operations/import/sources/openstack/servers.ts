@@ -1,171 +1,186 @@
-import type { Json, OpenStack } from "../../../../../components/access/openstack";
-import { type ApiServer, type ApiVolume, COMPUTE, getImage, ifThere, MARK } from "../../api";
-import type { Disk, Draft, Plan, Server } from "../../plan";
-import { digest, GIB } from "../../tools";
+import { ApiError, type Json, type OpenStack } from "../../../../../components/access/openstack";
+import {
+  type ApiServer,
+  type ApiVolume,
+  attachmentsOf,
+  COMPUTE,
+  diagnosticsOf,
+  getImage,
+  ifThere,
+  rootAttachment,
+} from "../../api";
+import type { Draft, Server } from "../../plan";
+import { lastPowerCut, NOVA_SECONDS } from "../../power";
+import { isOurUserData } from "../../target/user-data";
+import { type Notes, type Verdict, verdicts } from "./account";
+import { disksOf, metadataOf, type Storage } from "./disks";
+import { FLAVOR, SERVER } from "./fields";
+import { type Flavors, hardware, hardwareVerdicts, pick, systemOf } from "./hardware";
 import type { Networking } from "./networks";
 
-/** Servers, with their volumes and flavors. */
-
-export const pick = (values: Json, isKept: (key: string) => boolean): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(values).flatMap(([key, value]) =>
-      typeof value === "string" && isKept(key) ? [[key, value]] : [],
-    ),
-  );
-
-/** Without passwords, Cinder's own notes, and those of an earlier import. */
-const metadataOf = (values: Json): Record<string, string> =>
-  pick(
-    values,
-    (key) => !key.startsWith(MARK) && !["admin_pass", "attached_mode", "readonly"].includes(key),
-  );
-
-/** What decides about a server's hardware. The new hosts may lack the old version of a machine type. */
-function hardware(image: Json): Record<string, string> {
-  const { hw_machine_type: type, ...rest } = pick(image, (key) =>
-    /^(hw_|os_(type|distro|version|admin_user|secure_boot|require_quiesce)$|img_config_drive$)/.test(
-      key,
-    ),
-  );
-  return { ...rest, ...(type?.includes("q35") && { hw_machine_type: "q35" }) };
-}
-
-export function diskOf(volume: ApiVolume): Draft<Disk> {
-  return {
-    id: volume.id,
-    name: volume.name === null || volume.name === "" ? volume.id : volume.name,
-    sizeGiB: volume.size,
-    from: { kind: "volume", id: volume.id },
-    bootable: volume.bootable === "true" || undefined,
-    description: volume.description ?? undefined,
-    metadata: metadataOf(volume.metadata),
-    properties: hardware(volume.volume_image_metadata ?? {}),
-  };
-}
-
-type Flavor = Draft<Plan["flavors"][number]>;
-
-/** A server keeps its flavor as it was, so one name can have several sizes. */
-export class Flavors {
-  readonly all = new Map<string, Flavor>();
-
-  add({ disk, extra_specs = {}, original_name, ram, swap, vcpus }: ApiServer["flavor"]): string {
-    // The others choose hosts of the old cloud.
-    const extraSpecs = pick(extra_specs, (key) => /^(hw|hw_rng|hw_video|os|quota):/.test(key));
-    const size = { vcpus, ramMiB: ram, diskGiB: disk, swapMiB: swap || undefined, extraSpecs };
-    const first = this.all.get(original_name);
-    const isOther = first && digest(first) !== digest({ name: original_name, ...size });
-    const name = isOther ? `${original_name}-${digest(size).slice(0, 6)}` : original_name;
-    this.all.set(name, { name, ...size });
-    return name;
-  }
-}
+/** A server of the old cloud, as the plan has it. */
 
 export interface Surroundings {
   readonly api: OpenStack;
   readonly flavors: Flavors;
   readonly networking: Networking;
   readonly volumes: readonly ApiVolume[];
-  readonly notes: string[];
+  readonly notes: Notes;
 }
 
-interface Attachment {
-  readonly volumeId: string;
-  readonly device?: string | null;
-  readonly delete_on_termination: boolean;
+/** Undefined if the API answers with one of these. */
+async function unless<T>(statuses: readonly number[], answer: Promise<T>): Promise<T | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof ApiError && statuses.includes(error.status)) return undefined;
+    throw error;
+  }
 }
 
-async function rootDisk(
-  { api, notes }: Surroundings,
-  { flavor, id, name }: ApiServer,
-  imageId: string,
-): Promise<Draft<Disk>> {
-  const image = await ifThere(getImage(api, imageId));
-  if (!image) notes.push(`the image of ${name} is deleted, so check its firmware and sizeGiB`);
-  // With a flavor without a disk, it is as large as the image.
-  const sizeGiB =
-    flavor.disk || Math.max(1, Math.ceil((image?.virtual_size ?? image?.size ?? 0) / GIB));
+/** From 2025.1 on, Nova tells the properties that the image had when the server was created. */
+async function detailsOf(api: OpenStack, id: string): Promise<ApiServer> {
+  const ask = (version?: string): Promise<Json> =>
+    api.ask("GET", COMPUTE, `/servers/${id}`, undefined, version);
+  return ((await unless([406], ask("2.100"))) ?? (await ask())).server as ApiServer;
+}
+
+/** What Nova builds its hardware from: its image if it has one, even with a volume as the root disk. */
+function propertiesOf({ attachments, image, server, volumes }: Storage): {
+  all: Record<string, string>;
+  isKnown: boolean;
+} {
+  const root = volumes.find(({ id }) => id === rootAttachment(server, attachments)?.volumeId);
+  const now = image ?? root?.volume_image_metadata ?? {};
+  const kept = server.image ? server.image.properties : undefined;
+  const isKept = (key: string): boolean => kept !== undefined && /^(hw_|os_secure_boot)/.test(key);
   return {
-    id,
-    name: `${name.slice(0, 250)}-root`,
-    sizeGiB,
-    from: { kind: "server", id },
-    deleteWithServer: true,
-    properties: hardware(image ?? {}),
+    all: { ...pick(now, (key) => !isKept(key)), ...kept },
+    isKnown: [kept, image, root].some(Boolean),
   };
 }
 
-export async function serverOf(around: Surroundings, server: ApiServer): Promise<Draft<Server>> {
-  const { api, flavors, networking, notes, volumes } = around;
-  const { flavor, id, image, key_name: key, name, status } = server;
-  const macs = Object.values(server.addresses).flatMap((each) =>
-    each.map((address) => address["OS-EXT-IPS-MAC:mac_addr"]!),
+/** Only the hypervisor knows their order. Nova's addresses have it too, but grouped by network. */
+async function cardsOf(
+  api: OpenStack,
+  { addresses, id, status }: ApiServer,
+): Promise<{ macs: string[]; isInOrder: boolean }> {
+  const running =
+    status === "ACTIVE" ? await unless([403, 409, 501], diagnosticsOf(api, id)) : undefined;
+  const networks = Object.values(addresses).map(
+    (each) => new Set(each.map((address) => address["OS-EXT-IPS-MAC:mac_addr"]!)),
   );
-  const { blockers, ports } = networking.ofServer(id, macs);
+  const cards = running?.nic_details.map(({ mac_address }) => mac_address) ?? [];
+  return {
+    macs: [...new Set([...cards, ...networks.flatMap((each) => [...each])])],
+    isInOrder: running !== undefined || networks.slice(0, -1).every(({ size }) => size < 2),
+  };
+}
 
-  const place = ({ device }: Attachment): string =>
-    device === server["OS-EXT-SRV-ATTR:root_device_name"] ? "" : (device ?? "~").padStart(12);
-  const attachments = await api.get<Attachment[]>(
-    COMPUTE,
-    `/servers/${id}/os-volume_attachments`,
-    "volumeAttachments",
-  );
-  const disks = image ? [await rootDisk(around, server, image.id)] : [];
-  for (const { delete_on_termination, volumeId } of attachments.sort((a, b) =>
-    place(a) < place(b) ? -1 : 1,
-  )) {
-    const volume = volumes.find((each) => each.id === volumeId);
-    if (!volume || volume.attachments.length > 1)
-      blockers.push(
-        `it shares the volume ${volumeId} with another server or project. Fix: detach it`,
-      );
-    else if (volume.encrypted)
-      blockers.push(
-        `the volume ${volumeId} is encrypted, and its key can't move. Fix: copy its files to a volume without encryption`,
-      );
-    else disks.push({ ...diskOf(volume), deleteWithServer: delete_on_termination || undefined });
+async function shutdownOf(
+  api: OpenStack,
+  { id, status }: ApiServer,
+  properties: Record<string, string>,
+  found: Verdict[],
+): Promise<Draft<Server>> {
+  const given = properties.os_shutdown_timeout?.trim() ?? "";
+  const shutdownSeconds = /^\d+$/.test(given) ? Number(given) : undefined;
+  const seconds = shutdownSeconds ?? NOVA_SECONDS;
+  const wasCut = (await lastPowerCut(api, id, seconds)) !== undefined;
+  if (status === "SHUTOFF") {
+    if (wasCut)
+      found.push({
+        note: "Nova cut its power when it was stopped, so its disks are copied as after a crash",
+      });
+    return { shutdownSeconds, shutdown: wasCut ? "force" : undefined };
   }
+  // Windows installs updates while it shuts down.
+  const isSlow =
+    wasCut ||
+    seconds < NOVA_SECONDS ||
+    (systemOf(properties) === "windows" && shutdownSeconds === undefined);
+  if (isSlow)
+    found.push({
+      note: `Nova would cut its power after ${seconds} s, so run asks you to shut it down from inside`,
+    });
+  return { shutdownSeconds, shutdown: isSlow ? "inside" : undefined };
+}
 
-  const { hw_firmware_type: firmware, ...properties } = disks[0]?.properties ?? {};
-  const wishes = Object.keys({ ...flavor.extra_specs, ...properties }).join(" ");
+async function publicKeyOf(
+  api: OpenStack,
+  { key_name: key, user_id }: ApiServer,
+  found: Verdict[],
+): Promise<string | undefined> {
+  if (!key) return undefined;
+  const path = `/os-keypairs/${encodeURIComponent(key)}?user_id=${user_id}`;
+  const pair = await ifThere(api.get<Json>(COMPUTE, path, "keypair"));
+  if (pair?.type === "ssh") return String(pair.public_key);
+  found.push({
+    note: `its key pair ${key} is deleted or no SSH key. It has only the keys on its disk`,
+  });
+  return undefined;
+}
+
+export async function serverOf(around: Surroundings, id: string): Promise<Draft<Server>> {
+  const { api, flavors, networking, notes, volumes } = around;
+  const server = await detailsOf(api, id);
+  const { flavor, name, status } = server;
+  const { isInOrder, macs } = await cardsOf(api, server);
+  const { blockers, ports } = networking.ofServer(server, macs);
+  const storage = {
+    server,
+    volumes,
+    image: server.image ? await ifThere(getImage(api, server.image.id)) : undefined,
+    attachments: await attachmentsOf(api, id),
+  };
+  const { all, isKnown } = propertiesOf(storage);
+  const { hw_firmware_type: firmware, ...properties } = hardware(all);
+  const secureBoot = [all.os_secure_boot, flavor.extra_specs?.["os:secure_boot"]].includes(
+    "required",
+  );
+  if (secureBoot) delete properties.os_secure_boot;
+  const system = systemOf(all);
+
+  const { disks, found } = disksOf(storage, all.hw_disk_bus, notes);
   if (!["ACTIVE", "SHUTOFF"].includes(status))
-    blockers.push(`it is ${status}. Fix: start it, or shut it down`);
-  if (flavor.ephemeral > 0)
-    blockers.push(
-      "no API reads its ephemeral disk. Fix: move that data to a volume, and resize it to a flavor without one",
-    );
-  if (/hw[:_]tpm_/.test(wishes))
-    blockers.push(
-      "it has a TPM, whose keys can't move. Fix: decrypt its disks, and resize it to a flavor without one",
-    );
-  if (/pci_passthrough:|resources\w*:VGPU/.test(wishes))
-    blockers.push("it has a PCI device. Fix: resize it to a flavor without one");
-  if (server["OS-EXT-SRV-ATTR:user_data"])
-    notes.push(`the user data of ${name} stays behind, so that cloud-init doesn't run it again`);
+    found.push({ blocker: `it is ${status}. Fix: start it, or shut it down` });
+  const userData = server["OS-EXT-SRV-ATTR:user_data"];
+  found.push(
+    ...verdicts(SERVER, {
+      ...server,
+      "OS-EXT-SRV-ATTR:user_data": userData && !isOurUserData(userData) ? userData : null,
+    }),
+    ...verdicts(FLAVOR, flavor),
+    ...hardwareVerdicts(flavor.extra_specs ?? {}, all),
+  );
+  for (const [holds, note] of [
+    [!isKnown, "its image is deleted, so check its firmware and its disks' bus"],
+    [!isInOrder, "the API doesn't tell the order of its cards, so check that of its ports"],
+    ["admin_pass" in server.metadata, "the import leaves out admin_pass of its metadata"],
+    [
+      system === "windows",
+      "Cloudbase-Init would give its account a new password. Disable the service cloudbase-init before the move",
+    ],
+  ] as const)
+    if (holds) found.push({ note });
+  const shutdown = await shutdownOf(api, server, all, found);
+  const publicKey = await publicKeyOf(api, server, found);
 
-  const pair = key
-    ? await ifThere(
-        api.get<Json>(
-          COMPUTE,
-          `/os-keypairs/${encodeURIComponent(key)}?user_id=${server.user_id}`,
-          "keypair",
-        ),
-      )
-    : undefined;
-  if (key && pair?.type !== "ssh")
-    notes.push(
-      `the key pair ${key} of ${name} is deleted or no SSH key. The server has only the keys on its disk`,
-    );
   return {
     name,
     id,
-    blockers,
+    blockers: [...blockers, ...notes.sort(`server ${name}`, found)],
     flavor: flavors.add(flavor),
+    hostname: server["OS-EXT-SRV-ATTR:hostname"] || undefined,
+    system,
     firmware: firmware === "uefi" ? "uefi" : "bios",
+    secureBoot: secureBoot || undefined,
     running: status !== "SHUTOFF",
+    ...shutdown,
     disks: disks.map((disk, i) => (i === 0 ? { ...disk, properties } : disk)),
     ports,
-    publicKey: pair?.type === "ssh" ? String(pair.public_key) : undefined,
+    publicKey,
+    keyInstalled: publicKey === undefined ? undefined : true,
     configDrive: server.config_drive === "True" || undefined,
     description: server.description ?? undefined,
     metadata: metadataOf(server.metadata),
