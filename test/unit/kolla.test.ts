@@ -64,12 +64,14 @@ docker_registry_password: hidden`,
     t.regex(site.report, /cmp2 +compute\n[^]*mon02 +left out: it is only in monitoring\n/);
     t.regex(
       site.report,
-      /has these: enable_neutron_qos\n.*both clouds: enable_magnum\n.*containers: docker_registry_password\n/,
+      /has these: enable_neutron_qos\n.*both clouds: enable_heat, enable_magnum\n.*containers: docker_registry_password\n/,
     );
+    t.regex(site.report, /^ {2}prefix +ceph\.external\.pools\.volumes$/m);
     t.true(
       site.report.includes(`features: enable_manila
   off there, but on in the new cloud: enable_horizon
   other settings: nova_console
+  groups that give no role: [monitoring]
   config/nova/ceph.client.nova.keyring
   config/nova.conf: ironic.password
   files that were not read: all-in-one, passwords.yml
@@ -189,8 +191,8 @@ ctl2 ansible_host=198.51.100.32 ansible_ssh_common_args='-J gate'
   );
   t.like(site.options.hosts, [{ name: "ctl1" }, { ssh: { address: "198.51.100.32" } }, { id: 21 }]);
   t.regex(
-    site.report,
-    /hosts: a cloud needs one controller or three.*\n.*the group network is empty/,
+    site.marks,
+    /hosts: CHECK: a cloud needs one controller or three.*\n.*the group network is empty/,
   );
   t.deepEqual(site.options.vips, { internal: "192.0.2.9", public: "192.0.2.9" });
   t.notRegex(site.text, /eth[01]|\{\{/);
@@ -276,7 +278,7 @@ test.serial("NFS stays NFS, and an array keeps its options but not its password"
       multinode: `${MULTINODE}[storage:children]\ncontrol`,
       "config/nfs_shares": "# two servers\n192.0.2.50:/volumes\n{{ nas }}:/volumes -o vers=4.1\n",
       "config/cinder/cinder-volume.conf":
-        "[Big_Array]\nvolume_driver = vendor.Driver\nsan_ip = 192.0.2.60\nsan_password = hidden",
+        "[DEFAULT]\nenabled_backends = nfs-1, Big_Array\n[Big_Array]\nvolume_driver = vendor.Driver\nsan_ip = 192.0.2.60\nsan_password = hidden",
     },
   );
   const { ceph, glance, hosts, volumeBackends } = filledIn(site);
@@ -442,9 +444,15 @@ test("a template has Jinja's value, or none", (t) => {
     ["{{ unset }}", undefined],
     ["{{ unset | bool or yes }}", undefined],
     ["{{ agent | upper }}", undefined],
-    ["{{ agent ~ 'x' }}", undefined],
+    ["{{ agent ~ '-' ~ map['id'] }}", "ovn-110"],
+    ["{{ agent in ['ovn', 'other'] and 'x' not in agent }}", true],
+    ["{{ unset is defined or [] | length }}", 0],
+    ["{{ 'a' if [] else 'b' }}", "b"],
+    ["{{ agent + 'x' }}", undefined],
     ["{{ ansible_default_ipv4 | default('eth0') }}", undefined],
-    ["{% if yes %}a{% endif %}", undefined],
+    ["a{% if no | bool %}b{% else %}{% if yes %}c{% endif %}{% endif %}", "ac"],
+    ["{% if unset %}a{% endif %}", undefined],
+    ["{% for each in map %}a{% endfor %}", undefined],
   ];
   for (const [template, value] of values)
     t.is(

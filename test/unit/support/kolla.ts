@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
-import { describeSite } from "../../../cli/operations/discover";
+import { readFiles } from "../../../cli/operations/discover/kolla/site";
 import { openMarks } from "../../../cli/project/marks";
 import type { Cloud } from "../../../components/config";
 import {
@@ -11,6 +11,7 @@ import {
   readStackFile,
   set,
 } from "../../fixtures/config/fixtures";
+import { checkAccount, described } from "./kolla-account";
 import { temporaryFolder } from "./runner";
 
 /** Sites of kolla-ansible, and what `init` makes of them. */
@@ -40,6 +41,19 @@ cmp2 ansible_host=192.0.2.22
 ansible_user=deploy
 `;
 
+/** One controller, which also has the volumes, and one compute host. */
+export const SMALL = `[control]
+ctl1 ansible_host=192.0.2.11
+[network]
+ctl1
+[compute]
+cmp1 ansible_host=192.0.2.21
+[storage]
+ctl1
+[all:vars]
+ansible_user=deploy
+`;
+
 export function writeSite(t: ExecutionContext, files: Files): string {
   const folder = temporaryFolder(t);
   for (const [name, text] of Object.entries(files)) {
@@ -57,8 +71,15 @@ export interface Converted {
   readonly marks: string;
 }
 
+/** It also checks the report against the stack file. */
 export async function convertFolder(fromKolla: string, ...inventory: string[]): Promise<Converted> {
-  const { report, text } = await describeSite({ fromKolla, inventory });
+  const files = await readFiles(fromKolla, inventory);
+  const { account, draft } = described(files);
+  checkAccount(files, account);
+  const text = String(draft);
+  const report = Object.entries(account)
+    .map(([title, lines]) => `${[title, ...lines].join("\n  ")}\n`)
+    .join("");
   const marks = openMarks(text, "").map(({ path: option, what }) => `${option}: ${what}\n`);
   return { text, report, options: optionsOf(text), marks: marks.join("") };
 }

@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { isScalar, isSeq, parseDocument } from "yaml";
 import { isMap } from "../../../../components/config/tree";
 import { readText } from "../../../../components/config/text-file";
@@ -21,21 +22,26 @@ export interface Inventory {
   readonly hosts: ReadonlyMap<string, Variables>;
   /** Each group's hosts, with those of its children. */
   readonly groups: ReadonlyMap<string, readonly string[]>;
+  readonly children: ReadonlyMap<string, readonly string[]>;
+  /** The groups that list hosts themselves. */
+  readonly withHosts: readonly string[];
 }
 
 export interface Reading extends Inventory {
   readonly globals: Variables;
   /** Variables that some host has only from a place that the playbooks' defaults override. */
   readonly overridden: readonly string[];
+  /** Variables that the inventory sets in vain, because the globals have another value. */
+  readonly shadowed: readonly string[];
   readonly read: readonly string[];
   readonly skipped: readonly (readonly [file: string, why: string])[];
 }
 
-/** @param defaults The variables that kolla-ansible's playbooks define. */
+/** @param isOfPlaybooks Whether kolla-ansible's playbooks define a variable. */
 export async function readSite(
   globals: readonly string[],
   inventories: readonly string[],
-  defaults: readonly string[],
+  isOfPlaybooks: (name: string) => boolean,
 ): Promise<Reading> {
   const program = await findProgram();
   const copy = new Copy(program, privateFolder("kolla"));
@@ -46,16 +52,34 @@ export async function readSite(
     const extra = (await copy.list(["globals/hosts"])).hosts.get("site") ?? {};
     const sources = inventories.flatMap((each, i) => copy.addInventory(each, `inventory${i}`));
     const inventory = await copy.list(sources);
-    const sets = (name: string): boolean =>
-      [...inventory.hosts.values()].some((own) => name in own);
-    const atRisk = defaults.filter((name) => !(name in extra) && sets(name));
+    const own = [...inventory.hosts.values()];
+    const names = [...new Set(own.flatMap(Object.keys))];
+    const atRisk = names.filter((name) => !(name in extra) && isOfPlaybooks(name));
+    const shadowed = names.filter(
+      (name) =>
+        name in extra &&
+        own.some((each) => name in each && !isDeepStrictEqual(each[name], extra[name])),
+    );
     const overridden =
       atRisk.length > 0 ? await overriddenOf(copy, sources, inventory, atRisk) : [];
     const { originals, skipped } = copy;
-    return { ...inventory, globals: extra, overridden, read: [...originals.values()], skipped };
+    const read = [...originals].flatMap(([name, file]) => (isLoaded(name, inventory) ? file : []));
+    return { ...inventory, globals: extra, overridden, shadowed, read, skipped };
   } finally {
     discard(copy.folder);
   }
+}
+
+/** Ansible reads a file of variables only if it is named after a group or host, and has one of its endings. */
+function isLoaded(copy: string, { groups, hosts }: Inventory): boolean {
+  const [, kind, owner = "", below] =
+    /^inventory\d+\/(group|host)_vars\/([^/]+)(.*)/.exec(copy) ?? [];
+  if (!kind) return true;
+  const has = (name: string): boolean =>
+    kind === "group" ? groups.has(name) || name === "ungrouped" : hosts.has(name);
+  const ending = /\.(?:json|ya?ml)$/;
+  if (!below) return has(owner) || has(owner.replace(ending, ""));
+  return has(owner) && !below.endsWith("~") && (ending.test(below) || !path.extname(below));
 }
 
 /** Puts a placeholder where kolla-ansible has its defaults, and sees where that wins. */
@@ -143,7 +167,7 @@ class Copy {
   }
 
   async list(sources: readonly string[]): Promise<Inventory> {
-    if (sources.length === 0) return { hosts: new Map(), groups: new Map() };
+    if (sources.length === 0) return inventoryOf({});
     const cwd = path.join(this.folder, "playbooks");
     const { status, stderr, stdout } = await collect(
       this.program,
@@ -221,6 +245,8 @@ function inventoryOf({ _meta: meta, ...listed }: Listing): Inventory {
   return {
     hosts: new Map(names.map((name) => [name, meta?.hostvars?.[name] ?? {}])),
     groups: new Map(Object.keys(listed).map((name) => [name, members(name)])),
+    children: new Map(Object.entries(listed).map(([name, group]) => [name, group?.children ?? []])),
+    withHosts: Object.keys(listed).filter((name) => listed[name]?.hosts?.length),
   };
 }
 

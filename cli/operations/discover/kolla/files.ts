@@ -32,6 +32,17 @@ export function filesBelow(folder: string, above: readonly string[] = []): strin
   );
 }
 
+/** What is in these folders and was not read. A folder stands for its files if none of them was. */
+export function unreadIn(folders: readonly string[], read: readonly string[]): string[] {
+  const known = read.map((file) => path.resolve(file));
+  const unread = (entry: string): string[] => {
+    if (known.includes(entry)) return [];
+    const isBegun = known.some((file) => file.startsWith(entry + path.sep));
+    return isBegun ? entriesOf(entry).flatMap(unread) : [entry];
+  };
+  return [...new Set(folders.flatMap((each) => entriesOf(path.resolve(each)).flatMap(unread)))];
+}
+
 /** In the order in which kolla-ansible passes them to Ansible. */
 export function globalsIn(folder: string): string[] {
   const main = path.join(folder, "globals.yml");
@@ -40,7 +51,7 @@ export function globalsIn(folder: string): string[] {
       `--from-kolla: expected globals.yml in ${folder}, got none. Fix: name a folder such as /etc/kolla`,
     );
   const more = entriesOf(path.join(folder, "globals.d"));
-  return [main, ...more.filter((file) => /\.ya?ml$/.test(file) && isFile(file))];
+  return [main, ...more.filter((file) => /\.(?:json|ya?ml)$/.test(file) && isFile(file))];
 }
 
 /** The files of one inventory that list hosts or groups. */

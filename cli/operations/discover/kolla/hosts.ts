@@ -3,9 +3,10 @@ import { formatAddress, parseCidr } from "../../../../components/config/network"
 import { DNS_NAME } from "../../../../components/config/primitives";
 import { contains } from "../../../../components/config/spans";
 import { some } from "../../../../components/util/text";
-import type { Draft } from "../draft";
 import { hostIds } from "../propose";
+import type { Found } from "./settings";
 import { type Site, withRole } from "./site";
+import { hasOwnVips, vipOf } from "./vips";
 
 /** The hosts, their roles, and how to reach them. */
 
@@ -45,23 +46,32 @@ export function sshTargets(site: Site): string[] {
 }
 
 /** A host's address on a network, if the site's files have it. */
-export function addressOn(
-  site: Site,
-  host: string,
-  network: string,
-  cidr = "",
-): string | undefined {
-  const named = site.settings.of(host, `${network}_interface_address`) ?? "";
-  if (isIP(named) === 4) return named;
+export function addressOn(site: Site, host: string, network: string, cidr = ""): Found {
+  const named = site.settings.found(`${network}_interface_address`, [host]);
+  if (isIP(named.value ?? "") === 4) return named;
   const address = sshAddress(site, host) ?? "";
-  return contains(cidr, address) ? address : undefined;
+  if (contains(cidr, address)) return { value: address, from: loginInputs(site, host, "host") };
+  // Without a load balancer, the APIs of a single host are at its own address.
+  const isAlone = network === "api" && site.hosts.length === 1 && !hasOwnVips(site);
+  return { value: isAlone ? vipOf(site, "internal")?.address : undefined, from: [] };
+}
+
+function loginInputs(site: Site, host: string, what: "host" | "port" | "user"): string[] {
+  return [loginSetting(site, host, what) ?? []].flat();
+}
+
+export function describeRoles({ hosts, ledger }: Site): void {
+  for (const [i, { from, roles }] of hosts.entries())
+    ledger.from(...from).set(`hosts.${i}.roles`, roles);
 }
 
 /** @param cidr Of the management network. */
-export function describeHosts(draft: Draft, site: Site, cidr: string | undefined): void {
+export function describeHosts(site: Site, cidr: string | undefined): void {
+  const { ledger } = site;
+  const draft = ledger.from();
   const addresses = site.hosts.map(({ name }) => addressOn(site, name, "api", cidr));
   const ids = hostIds(
-    addresses.map((each) => each ?? ""),
+    addresses.map(({ value }) => value ?? ""),
     cidr ?? "",
   );
   const areSeveral = withRole(site, "controller").length > 1;
@@ -71,9 +81,13 @@ export function describeHosts(draft: Draft, site: Site, cidr: string | undefined
     draft.set(at, { name, id: ids[i], roles });
     if (isIP(name) || name === "localhost" || !DNS_NAME.test(name))
       draft.ask(`${at}.name`, null, `a host name for ${name}, of letters, digits and hyphens`);
-    if (!cidr || addresses[i] !== formatAddress(parseCidr(cidr)!.base + ids[i]!))
-      draft.take(`${at}.addresses.management`, addresses[i], `the management address of ${name}`);
-    describeLogin(draft, site, `${at}.ssh`, name, addresses[i]);
+    const address = addresses[i]!;
+    const writer = ledger.from(address);
+    if (cidr && address.value === formatAddress(parseCidr(cidr)!.base + ids[i]!))
+      writer.set(`${at}.id`, ids[i]);
+    else
+      writer.take(`${at}.addresses.management`, address.value, `the management address of ${name}`);
+    describeLogin(site, `${at}.ssh`, name, address.value);
     if (areSeveral)
       draft.askLike(
         `${at}.bmc`,
@@ -88,51 +102,52 @@ export function describeHosts(draft: Draft, site: Site, cidr: string | undefined
       "root",
       "the inventory names no account. Another than root needs sudo",
     );
-  const jumps = ["ansible_ssh_common_args", "ansible_ssh_extra_args"].some((name) =>
-    site.hosts.some((host) =>
-      /Proxy(?:Command|Jump)|-J/i.test(site.settings.of(host.name, name) ?? ""),
-    ),
+  const jumps = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"].filter(
+    (name) =>
+      site.hosts.some((host) =>
+        /Proxy(?:Command|Jump)|-J/i.test(site.settings.of(host.name, name) ?? ""),
+      ),
   );
-  if (jumps)
-    draft.askLike(
-      "inventory.ssh.bastion",
-      "{address: bastion.example.org, user: deploy, hostKey: ssh-ed25519 AAAA}",
-      "the jump host that Ansible uses",
-    );
+  if (jumps.length > 0)
+    ledger
+      .from(...jumps)
+      .askLike(
+        "inventory.ssh.bastion",
+        "{address: bastion.example.org, user: deploy, hostKey: ssh-ed25519 AAAA}",
+        "the jump host that Ansible uses",
+      );
 }
 
-function describeLogin(
-  draft: Draft,
-  site: Site,
-  at: string,
-  host: string,
-  management?: string,
-): void {
+function describeLogin(site: Site, at: string, host: string, management?: string): void {
   const address = sshAddress(site, host);
-  if (address !== undefined && address !== management) draft.set(`${at}.address`, address);
+  if (address !== undefined && address !== management)
+    site.ledger.from(...loginInputs(site, host, "host")).set(`${at}.address`, address);
   for (const [what, option] of [
     ["host", "address"],
     ["user", "user"],
     ["port", "port"],
   ] as const) {
     const [name, value] = [loginSetting(site, host, what), login(site, host, what)];
+    const draft = site.ledger.from(...loginInputs(site, host, what));
     if (name && value === undefined)
       draft.ask(`${at}.${option}`, null, `${name} of ${host} is a template, or is encrypted`);
     else if (value !== undefined && what !== "host")
       draft.set(`${at}.${option}`, what === "port" ? Number(value) : value);
   }
-  draft.ask(
-    `${at}.hostKey`,
-    null,
-    `from ssh-keyscan -t ed25519 ${address ?? host}, once it has Debian 13`,
-  );
+  site.ledger
+    .from()
+    .ask(
+      `${at}.hostKey`,
+      null,
+      `from ssh-keyscan -t ed25519 ${address ?? host}, once it has Debian 13`,
+    );
 }
 
 /** What the new cloud needs of its hosts, and what Ansible would have read differently. */
-export function doubtHosts(draft: Draft, site: Site): void {
-  const { hosts, reading, settings } = site;
+export function doubtHosts(site: Site): void {
+  const { hosts, ledger, reading, settings } = site;
   const doubt = (question: string): void => {
-    draft.doubt("hosts", question);
+    ledger.from().doubt("hosts", question);
   };
   if (withRole(site, "controller").length === 2)
     doubt(
@@ -156,9 +171,14 @@ export function doubtHosts(draft: Draft, site: Site): void {
     );
   for (const [file, why] of reading.skipped)
     doubt(`${file} ${why}, so its hosts and settings are missing`);
-  const overridden = reading.overridden.filter((name) => settings.used.has(name));
+  const overridden = reading.overridden.filter((name) => settings.consulted.has(name));
   if (overridden.length > 0)
     doubt(
       `this file follows the inventory's ${overridden.join(", ")}, but the old cloud may not. kolla-ansible's defaults override [GROUP:vars] and group_vars/all`,
+    );
+  const shadowed = reading.shadowed.filter((name) => settings.consulted.has(name));
+  if (shadowed.length > 0)
+    doubt(
+      `this file follows the globals, which override the inventory's ${shadowed.join(", ")} in the old cloud too`,
     );
 }

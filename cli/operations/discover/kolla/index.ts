@@ -1,13 +1,22 @@
 import type { Draft } from "../draft";
 import { lookAt, type Machine } from "../machine";
 import { propose } from "../propose";
-import { describeHosts, doubtHosts, sshTargets } from "./hosts";
-import { describeNetworks, describePorts, describeVips, hintsOf, managementCidr } from "./networks";
+import { describeBlockers } from "./blockers";
+import { mistakesOf } from "./check";
+import { describeHosts, describeRoles, doubtHosts, sshTargets } from "./hosts";
+import {
+  confirmInterfaces,
+  describeNetworks,
+  describePorts,
+  hintsOf,
+  managementCidr,
+} from "./networks";
 import { describeNeutron } from "./neutron";
 import { account } from "./report";
-import { describeServices, doubtSettings } from "./services";
-import { openSite, type Site, withRole } from "./site";
+import { describeServices } from "./services";
+import { configFolder, readFiles, type Site, siteOf, withRole } from "./site";
 import { describeStorage } from "./storage";
+import { describeVips } from "./vips";
 
 export interface KollaSources {
   readonly fromKolla: string;
@@ -22,24 +31,58 @@ export async function convert(
   draft: Draft,
   { discover, fromKolla, inventory, sshConfig }: KollaSources,
 ): Promise<{ machines: readonly Machine[]; account: Record<string, string[]> }> {
-  const site = await openSite(fromKolla, inventory);
+  const site = siteOf(await readFiles(fromKolla, inventory), draft);
   const machines = discover ? await lookAt(sshTargets(site), sshConfig) : [];
-  if (discover)
+  return { machines, account: describe(draft, site, machines) };
+}
+
+/** Returns the parts of the report. */
+export function describe(
+  draft: Draft,
+  site: Site,
+  machines: readonly Machine[],
+): Record<string, string[]> {
+  if (machines.length > 0) {
     propose(draft, machines, { roles: site.hosts.map(({ roles }) => roles), hints: hintsOf(site) });
-  else describeFromFiles(draft, site);
-  describeVips(draft, site);
+    confirmInterfaces(site);
+  } else describeFromFiles(draft, site);
+  describeRoles(site);
+  describeVips(site);
   describeNeutron(draft, site);
-  describeStorage(draft, site);
-  describeServices(draft, site);
-  doubtHosts(draft, site);
-  doubtSettings(draft, site);
-  return { machines, account: account(site) };
+  describeServices(site, describeStorage(site));
+  const blockers = describeBlockers(site);
+  doubtHosts(site);
+  doubtSettings(site);
+  const stack = site.ledger.options();
+  return {
+    ...account(site, stack, blockers),
+    "./cloud config check fails until you:": [
+      'close the marks that "Check or fill in" lists. A gap can hide more mistakes',
+      ...mistakesOf(String(draft), stack).map((mistake) => `correct ${mistake}`),
+      "add what every new cloud needs: its secrets, a certificate, a place for backups and a receiver of alerts",
+    ],
+  };
 }
 
 function describeFromFiles(draft: Draft, site: Site): void {
   draft.set("backend", "inventory");
   if (withRole(site, "controller").length === 1) draft.set("highAvailability", false);
-  describeNetworks(draft, site);
-  describeHosts(draft, site, managementCidr(site));
-  describePorts(draft, site);
+  describeNetworks(site);
+  describeHosts(site, managementCidr(site));
+  describePorts(site);
+}
+
+/** After all else was read. */
+function doubtSettings({ folder, ledger, settings }: Site): void {
+  const doubt = (names: ReadonlySet<string>, question: string): void => {
+    if (names.size > 0)
+      ledger.from(...names).doubt("services", `${[...names].join(", ")}: ${question}`);
+  };
+  doubt(settings.unknown, "can't work out the template, so this file follows none of its values");
+  doubt(settings.uneven, "the hosts have different values, and this file follows most hosts");
+  if (!configFolder(folder, settings))
+    doubt(
+      new Set(["node_custom_config"]),
+      "found no such folder beside globals.yml. If it has files, link it there, and convert again",
+    );
 }

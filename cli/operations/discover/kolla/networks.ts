@@ -1,14 +1,15 @@
-import { isIPv4 } from "node:net";
 import type { NetworkName, Role } from "../../../../components/config";
 import { formatCidr, parseCidr } from "../../../../components/config/network";
 import { contains } from "../../../../components/config/spans";
-import type { Draft } from "../draft";
+import { valueAt } from "../../../../components/config/tree";
 import type { Hints } from "../networks";
 import { addressOn } from "./hosts";
 import { tunnelMtu } from "./neutron";
+import { commonest } from "./settings";
 import { entryOf, type Site, withRole } from "./site";
+import { type Side, vipOf } from "./vips";
 
-/** The hosts' networks and the VIPs. kolla-ansible's files name interfaces, and Ansible finds the addresses on the hosts. */
+/** The hosts' networks. kolla-ansible's files name interfaces, and Ansible finds the addresses on the hosts. */
 
 /** For each network, the NAME of kolla-ansible's NAME_interface, and who needs it. */
 const NETWORKS = {
@@ -44,27 +45,40 @@ export function hintsOf(site: Site): Hints {
   };
 }
 
-function vipOf({ settings, hosts }: Site, kind: "external" | "internal"): string | undefined {
-  const address = settings.of(hosts[0]!.name, `kolla_${kind}_vip_address`) ?? "";
-  return isIPv4(address) ? address : undefined;
+/** With `--discover`, an interface is taken only if the first host has it for a network. */
+export function confirmInterfaces(site: Site): void {
+  const nics = valueAt(site.ledger.options(), ["hosts", 0, "nics"]) as Record<
+    string,
+    { name: string }
+  >;
+  for (const purpose of Object.keys(NETWORKS) as Purpose[]) {
+    const name = interfaceOf(site, site.hosts[0]!.name, purpose);
+    const network = Object.keys(nics).find((each) => nics[each]!.name === name);
+    if (network) site.ledger.from(settingOf(purpose)).set(`hosts.0.nics.${network}.name`, name);
+  }
 }
 
-const around = (address?: string): string | undefined =>
-  address && formatCidr(parseCidr(`${address}/24`)!);
+const around = (address?: string, prefix = "24"): string | undefined =>
+  address && formatCidr(parseCidr(`${address}/${prefix}`)!);
 
-export const managementCidr = (site: Site): string | undefined => around(vipOf(site, "internal"));
-
-export function describeVips(draft: Draft, site: Site): void {
-  const [internal, external] = [vipOf(site, "internal"), vipOf(site, "external")];
-  draft.ask("vips", {}, "these are the old cloud's. Choose others if both clouds will run at once");
-  draft.take("vips.internal", internal, "kolla_internal_vip_address gives no IPv4 address");
-  draft.take("vips.public", external, "kolla_external_vip_address gives no IPv4 address");
+function aroundVip(site: Site, side: Side): string | undefined {
+  const vip = vipOf(site, side);
+  return around(vip?.address, vip?.prefix);
 }
 
-function describeCidr(draft: Draft, purpose: Purpose, cidr: string | undefined): void {
-  if (cidr) draft.ask(`networks.${purpose}.cidr`, cidr, "the prefix is a guess");
-  else draft.ask(`networks.${purpose}.cidr`, null, `the network of ${settingOf(purpose)}`);
+export const managementCidr = (site: Site): string | undefined => aroundVip(site, "internal");
+
+function describeCidr(site: Site, purpose: Purpose): void {
+  const [{ ask }, cidr] = [site.ledger.from(), cidrOf(site, purpose)];
+  if (cidr) ask(`networks.${purpose}.cidr`, cidr, "the prefix is a guess");
+  else ask(`networks.${purpose}.cidr`, null, `the network of ${settingOf(purpose)}`);
 }
+
+/** The settings that name the interface of a network. */
+const settingsOf = (site: Site, network: Purpose): string[] =>
+  (Object.keys(NETWORKS) as Purpose[])
+    .filter((each) => servedBy(site, each) === network && hostsOn(site, each).length > 0)
+    .map(settingOf);
 
 /** The first network that has the same interface on all hosts that need both. */
 function servedBy(site: Site, purpose: Purpose): Purpose {
@@ -79,14 +93,16 @@ function servedBy(site: Site, purpose: Purpose): Purpose {
 }
 
 /** The networks, and the interfaces that most hosts have. */
-export function describeNetworks(draft: Draft, site: Site): void {
+export function describeNetworks(site: Site): void {
+  const { ledger } = site;
   const management = managementCidr(site);
-  const vip = vipOf(site, "external");
+  const vip = vipOf(site, "external")?.address;
   const mtu = tunnelMtu(site);
   for (const purpose of Object.keys(NETWORKS) as Purpose[]) {
     const first = servedBy(site, purpose);
     if (isOwn(site, purpose)) {
-      describeCidr(draft, purpose, cidrOf(site, purpose));
+      describeCidr(site, purpose);
+      const draft = ledger.from(...settingsOf(site, purpose));
       const name = commonInterface(site, purpose);
       if (name) draft.set(`inventory.nics.${purpose}`, { name });
       else
@@ -96,41 +112,47 @@ export function describeNetworks(draft: Draft, site: Site): void {
           `the site's files don't tell ${settingOf(purpose)}`,
         );
     } else if (purpose !== "api" && first !== "management")
-      draft.ask(`networks.${purpose}.cidr`, null, `the same as networks.${first}.cidr`);
+      ledger.from().ask(`networks.${purpose}.cidr`, null, `the same as networks.${first}.cidr`);
     else continue;
-    if (mtu && first === servedBy(site, "tunnel")) draft.set(`networks.${purpose}.mtu`, mtu);
+    if (mtu.value && first === servedBy(site, "tunnel"))
+      ledger.from(mtu).set(`networks.${purpose}.mtu`, mtu.value);
   }
   if (vip && management && !contains(management, vip) && servedBy(site, "api") === "management")
-    draft.doubt(
-      "networks.management",
-      `the public VIP ${vip} is on its interface, but outside of this range. Widen the range, or add networks.api on a VLAN`,
-    );
+    ledger
+      .from()
+      .doubt(
+        "networks.management",
+        `the public VIP ${vip} is on its interface, but outside of this range. Widen the range, or add networks.api on a VLAN`,
+      );
 }
 
 function isOwn(site: Site, purpose: Purpose): boolean {
   const isOnManagement =
-    purpose === "api" && contains(managementCidr(site) ?? "", vipOf(site, "external") ?? "");
+    purpose === "api" &&
+    contains(managementCidr(site) ?? "", vipOf(site, "external")?.address ?? "");
   return servedBy(site, purpose) === purpose && !isOnManagement;
 }
 
 function cidrOf(site: Site, purpose: Purpose): string | undefined {
   if (purpose === "management") return managementCidr(site);
-  if (purpose === "api") return around(vipOf(site, "external"));
-  return around(addressOn(site, hostsOn(site, purpose)[0]!, NETWORKS[purpose][0]));
+  if (purpose === "api") return aroundVip(site, "external");
+  return around(addressOn(site, hostsOn(site, purpose)[0]!, NETWORKS[purpose][0]).value);
 }
 
 function commonInterface(site: Site, purpose: Purpose): string | undefined {
-  const names = hostsOn(site, purpose).flatMap((host) => interfaceOf(site, host, purpose) ?? []);
-  const count = (name: string): number => names.filter((each) => each === name).length;
-  return [...new Set(names)].sort((a, b) => count(b) - count(a))[0];
+  return commonest(
+    hostsOn(site, purpose).flatMap((host) => interfaceOf(site, host, purpose) ?? []),
+  );
 }
 
 /** The interfaces that differ, and the addresses beside the management network. */
-export function describePorts(draft: Draft, site: Site): void {
+export function describePorts(site: Site): void {
+  const { ledger } = site;
   const all = Object.keys(NETWORKS) as Purpose[];
   for (const purpose of all.filter((each) => isOwn(site, each))) {
     const [common, cidr] = [commonInterface(site, purpose), cidrOf(site, purpose)];
     const served = all.filter((each) => servedBy(site, each) === purpose);
+    const draft = ledger.from(...settingsOf(site, purpose));
     for (const host of new Set(served.flatMap((each) => hostsOn(site, each)))) {
       const [at, name] = [
         entryOf(site, host),
@@ -146,10 +168,13 @@ export function describePorts(draft: Draft, site: Site): void {
           name,
           `the site's files don't tell ${settingOf(purpose)} of ${host}`,
         );
-      if (purpose !== "management")
-        draft.take(
+      if (purpose === "management") continue;
+      const address = addressOn(site, host, NETWORKS[purpose][0], cidr);
+      ledger
+        .from(address)
+        .take(
           `${at}.addresses.${purpose}`,
-          addressOn(site, host, NETWORKS[purpose][0], cidr),
+          address.value,
           `the address of ${host} on ${name ?? `the ${purpose} network`}`,
         );
     }

@@ -1,76 +1,43 @@
+import { pathsOf } from "../../../../components/config/tree";
 import type { Reading } from "./ansible";
 import { isTrue, rendered, textOf } from "./template";
+import { defaultOf, isKnown } from "./variables";
 
-/**
- * kolla-ansible's defaults for what the converter reads. Those of the interfaces, eth0 and eth1, are missing on purpose: a reinstalled
- * host rarely has these names.
- */
-const DEFAULTS: Readonly<Record<string, unknown>> = {
-  api_interface: "{{ network_interface }}",
-  tunnel_interface: "{{ network_interface }}",
-  migration_interface: "{{ api_interface }}",
-  kolla_external_vip_interface: "{{ network_interface }}",
-  kolla_internal_vip_address: "{{ kolla_internal_address }}",
-  kolla_external_vip_address: "{{ kolla_internal_vip_address }}",
-  kolla_internal_fqdn: "{{ kolla_internal_vip_address }}",
-  kolla_external_fqdn:
-    "{{ kolla_internal_fqdn if kolla_external_vip_address == kolla_internal_vip_address else kolla_external_vip_address }}",
-  enable_openstack_core: true,
-  enable_heat: "{{ enable_openstack_core }}",
-  enable_cinder_backup: true,
-  // Until Train, kolla-ansible could deploy Ceph.
-  glance_backend_ceph: "{{ enable_ceph }}",
-  cinder_backend_ceph: "{{ enable_ceph }}",
-  nova_backend_ceph: "{{ enable_ceph }}",
-  ceph_glance_pool_name: "images",
-  ceph_cinder_pool_name: "volumes",
-  ceph_nova_pool_name: "vms",
-  ceph_glance_user: "glance",
-  ceph_cinder_user: "cinder",
-  ceph_nova_user: "{{ ceph_cinder_user }}",
-  ceph_cluster: "ceph",
-  ceph_cinder_backup_pool_name: "backups",
-  ceph_cinder_backup_user: "cinder-backup",
-  cinder_backup_driver: "ceph",
-  cinder_backup_s3_url: "{{ s3_url }}",
-  cinder_backup_s3_bucket: "{{ s3_bucket }}",
-  cinder_volume_group: "cinder-volumes",
-  glance_file_datadir_volume: "glance",
-  neutron_plugin_agent: "openvswitch",
-  nova_compute_virt_type: "kvm",
-  openstack_region_name: "RegionOne",
-  ...Object.fromEntries(
-    `enable_barbican enable_ceph enable_cinder enable_cinder_backend_lvm enable_cinder_backend_nfs enable_designate enable_neutron_dvr
-    enable_neutron_provider_networks enable_octavia neutron_ovn_distributed_fip`
-      .split(/\s+/)
-      .map((name) => [name, false]),
-  ),
-};
+/** A value, and the settings or options of the site that it is from. */
+export interface Found<T = string> {
+  /** Undefined if it is empty, or can't be worked out. */
+  readonly value: T | undefined;
+  readonly from: readonly string[];
+}
 
-export const PLAYBOOK_VARIABLES = [
-  ...Object.keys(DEFAULTS),
-  "network_interface",
-  "neutron_external_interface",
-];
+export const isIncomplete = (value: unknown): boolean =>
+  pathsOf(value, (each) => each === undefined).length > 0;
 
-/** A site's variables with Ansible's precedence: globals, then the inventory, then the defaults. It notes what was read. */
+/** The first of those that occur most often. */
+export function commonest<T>(values: readonly T[]): T | undefined {
+  const alike = Map.groupBy(values, (each) => JSON.stringify(each));
+  return [...alike.values()].sort((a, b) => b.length - a.length)[0]?.[0];
+}
+
+/** A site's variables with Ansible's precedence: globals, then the inventory, then the defaults. */
 export class Settings {
-  readonly used = new Set<string>();
-  /** Settings of the whole cloud whose templates can't be worked out. */
+  /** What the converter has looked at. That alone takes nothing: see `Ledger`. */
+  readonly consulted = new Set<string>();
+  /** Those of them whose templates can't be worked out. */
   readonly unknown = new Set<string>();
   /** Settings of the whole cloud that hosts have different values for. */
   readonly uneven = new Set<string>();
-
-  /** @param hosts Those that have a role, a controller first. */
-  constructor(
-    private readonly reading: Pick<Reading, "globals" | "hosts">,
-    private readonly hosts: readonly string[],
-  ) {}
-
   /** Of all that the site sets. */
-  get names(): string[] {
-    const { globals, hosts } = this.reading;
-    return [...new Set([globals, ...hosts.values()].flatMap(Object.keys))].sort();
+  readonly names: ReadonlySet<string>;
+  private readonly groups: Readonly<Record<string, readonly string[]>>;
+
+  /** @param hosts Those that count for a setting of the whole cloud, a controller first. */
+  constructor(
+    private readonly reading: Pick<Reading, "globals" | "groups" | "hosts">,
+    readonly hosts: readonly string[],
+  ) {
+    this.names = new Set([reading.globals, ...reading.hosts.values()].flatMap(Object.keys).sort());
+    this.groups = Object.fromEntries(reading.groups);
   }
 
   isSet(name: string, hosts = this.hosts): boolean {
@@ -79,33 +46,60 @@ export class Settings {
 
   /** Undefined if it is empty, or can't be worked out. */
   of(host: string, name: string): string | undefined {
-    return textOf(this.resolve(name, host, this.used));
+    return textOf(this.value(name, [host]));
   }
 
-  /** The same without a note, for the whole cloud. */
-  peek(name: string): string | undefined {
-    return textOf(this.resolve(name, this.hosts[0]!, new Set()));
+  /** Each host's value, without a note. */
+  peek(name: string, hosts = this.hosts): unknown[] {
+    return hosts.map((host) => this.resolve(name, host, false));
   }
 
-  /** A setting that the new cloud has only once. The first of these hosts decides. */
+  /** A setting that the new cloud has only once. Most of these hosts decide. */
   value(name: string, hosts = this.hosts): unknown {
-    const values = hosts.map((host) => this.resolve(name, host, this.used));
+    const values = hosts.map((host) => this.resolve(name, host, true) ?? undefined);
     if (new Set(values.map((each) => JSON.stringify(each))).size > 1) this.uneven.add(name);
-    if (values.includes(undefined) && this.isSet(name, hosts)) this.unknown.add(name);
-    return values[0] ?? undefined;
+    return commonest(values);
   }
 
   text(name: string, hosts = this.hosts): string | undefined {
     return textOf(this.value(name, hosts));
   }
 
-  isOn(name: string, hosts = this.hosts): boolean {
-    return isTrue(this.value(name, hosts));
+  found(name: string, hosts = this.hosts): Found {
+    return { value: this.text(name, hosts), from: [name] };
   }
 
-  /** A value in one of the site's other files. */
-  render(text: string): string | undefined {
-    return textOf(rendered(text, (name) => this.resolve(name, this.hosts[0]!, this.used)));
+  isOn(name: string, hosts = this.hosts): boolean {
+    const values = hosts.map((host) => isTrue(this.of(host, name)));
+    if (new Set(values).size > 1) this.uneven.add(name);
+    return commonest(values) ?? false;
+  }
+
+  /** A template in one of the site's other files. */
+  render(text: string, host = this.hosts[0]!): unknown {
+    return rendered(text, (name) => this.resolve(name, host, true, [""]));
+  }
+
+  /** The variables whose values a template passes on: the site's own, and those that it only inserts. */
+  partsOf(template: string): string[] {
+    return [...template.matchAll(/\{[{%](.*?)[%}]\}/gs)].flatMap(([, expression = ""]) =>
+      (expression.match(/\w+/g) ?? []).filter((name) =>
+        isKnown(name)
+          ? name === expression.trim() && !name.startsWith("enable_")
+          : this.names.has(name),
+      ),
+    );
+  }
+
+  /** The setting, and all that its value is made of. */
+  sourcesOf(name: string): Set<string> {
+    const all = new Set([name]);
+    for (const each of all) {
+      const values = this.hosts.map((host) => this.written(each, host) ?? defaultOf(each) ?? "");
+      for (const value of new Set(values))
+        for (const part of this.partsOf(JSON.stringify(value))) all.add(part);
+    }
+    return all;
   }
 
   private written(name: string, host: string): unknown {
@@ -113,19 +107,25 @@ export class Settings {
     return [globals, hosts.get(host)!].find((each) => Object.hasOwn(each, name))?.[name];
   }
 
+  /** Null if nothing sets it. */
   private resolve(
     name: string,
     host: string,
-    used: Set<string>,
+    notes: boolean,
     above: readonly string[] = [],
   ): unknown {
     if (name === "inventory_hostname") return host;
+    if (name === "groups") return this.groups;
     // Nothing that the stack file gets is a password, whatever a template says.
     if (above.includes(name) || /pass(?:word|phrase)?$|secret|token$/.test(name)) return undefined;
-    // A feature that another one only depends on is not taken over.
-    if (above.length === 0 || !name.startsWith("enable_")) used.add(name);
-    const value =
-      this.written(name, host) ?? (Object.hasOwn(DEFAULTS, name) ? DEFAULTS[name] : null);
-    return rendered(value, (other) => this.resolve(other, host, used, [...above, name]));
+    const written = this.written(name, host);
+    const template = written ?? defaultOf(name);
+    if (template === undefined)
+      // kolla-ansible has a default, which the filter `default` would not replace.
+      return above.length > 0 && isKnown(name) && !name.startsWith("ansible_") ? undefined : null;
+    const value = rendered(template, (other) => this.resolve(other, host, notes, [...above, name]));
+    if (notes) this.consulted.add(name);
+    if (notes && template === written && isIncomplete(value)) this.unknown.add(name);
+    return value;
   }
 }

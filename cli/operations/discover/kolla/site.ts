@@ -1,17 +1,29 @@
 import * as path from "node:path";
 import type { Role } from "../../../../components/config";
+import type { Draft } from "../draft";
 import { type Reading, readSite } from "./ansible";
-import { globalsIn, inventoriesOf } from "./files";
+import { type Cinder, cinderOf } from "./cinder";
+import { globalsIn, inventoriesOf, isFolder } from "./files";
+import { type Members, membersOf } from "./groups";
+import { Ledger } from "./ledger";
 import { Overrides } from "./overrides";
-import { PLAYBOOK_VARIABLES, Settings } from "./settings";
-import { isTrue } from "./template";
+import { Settings } from "./settings";
+import { isOfPlaybooks } from "./variables";
+
+/** What Ansible has read of a site. */
+export interface SiteFiles {
+  readonly folder: string;
+  readonly inventories: readonly string[];
+  readonly reading: Reading;
+}
 
 /** A site of kolla-ansible, as its files describe it. */
-export interface Site {
-  readonly folder: string;
-  readonly reading: Reading;
+export interface Site extends SiteFiles {
   readonly settings: Settings;
   readonly overrides: Overrides;
+  readonly cinder: Cinder;
+  /** Writes the stack file. */
+  readonly ledger: Ledger;
   /** Those that have a role in the new cloud, the controllers first. */
   readonly hosts: readonly SiteHost[];
 }
@@ -20,66 +32,83 @@ export interface SiteHost {
   /** As in the inventory. */
   readonly name: string;
   readonly roles: readonly Role[];
+  /** The groups that give it these. */
+  readonly from: readonly string[];
 }
 
-export async function openSite(folder: string, inventories?: readonly string[]): Promise<Site> {
+export async function readFiles(folder: string, named?: readonly string[]): Promise<SiteFiles> {
   const globals = globalsIn(folder);
-  const sources = inventoriesOf(folder, inventories);
-  const reading = await readSite(globals, sources, PLAYBOOK_VARIABLES);
-  const controllers = membersOf(reading, "control");
-  if (controllers.length === 0) {
+  const inventories = inventoriesOf(folder, named);
+  const reading = await readSite(globals, inventories, isOfPlaybooks);
+  if (membersOf(reading, "control").hosts.length === 0) {
     const [file, why] = reading.skipped[0] ?? [];
     throw new Error(
-      `--from-kolla: expected hosts in the group control of ${sources.join(" and ")}, got none. Fix: ${file ? `${file} ${why!}, so save its hosts: ansible-inventory -i INVENTORY --list --yaml >hosts.yml, and pass --inventory hosts.yml` : "add them"}`,
+      `--from-kolla: expected hosts in the group control of ${inventories.join(" and ")}, got none. Fix: ${file ? `${file} ${why!}, so save its hosts: ansible-inventory -i INVENTORY --list --yaml >hosts.yml, and pass --inventory hosts.yml` : "add them"}`,
     );
   }
-  const members = membersByRole(reading, new Settings(reading, controllers));
-  const names = [...new Set(members.flatMap(([, hosts]) => hosts))];
+  return { folder, inventories, reading };
+}
+
+export function siteOf(files: SiteFiles, draft: Draft): Site {
+  const { folder, reading } = files;
+  // The roles depend on settings, so a first look is from the controllers alone.
+  const first = new Settings(reading, membersOf(reading, "control").hosts);
+  const config = configFolder(folder, first) ?? path.join(folder, "config");
+  const members = membersByRole(reading, first, new Overrides(config, first));
+  const names = [...new Set(members.flatMap(([, { hosts }]) => hosts))];
   const settings = new Settings(reading, names);
+  const overrides = new Overrides(config, settings);
   return {
-    folder,
-    reading,
+    ...files,
     settings,
-    overrides: new Overrides(path.join(folder, "config"), settings),
-    hosts: names.map((name) => ({
-      name,
-      roles: members.filter(([, hosts]) => hosts.includes(name)).map(([role]) => role),
-    })),
+    overrides,
+    cinder: cinderOf(reading, settings, overrides),
+    ledger: new Ledger(draft, settings),
+    hosts: names.map((name) => {
+      const own = members.filter(([, { hosts }]) => hosts.includes(name));
+      return {
+        name,
+        roles: own.map(([role]) => role),
+        from: own.flatMap(([, { from }]) => from),
+      };
+    }),
   };
 }
 
-function membersByRole(reading: Reading, settings: Settings): [Role, string[]][] {
-  // Otherwise the group storage only runs Cinder, and Ceph is someone else's.
-  const hasOwnCeph = isTrue(settings.peek("enable_ceph"));
-  return [
-    ["controller", membersOf(reading, "control")],
-    ["compute", membersOf(reading, "compute")],
-    ["network", membersOf(reading, "network")],
-    ["storage", hasOwnCeph ? membersOf(reading, "ceph-osd", "storage") : []],
-    ["volume", volumeHosts(reading)],
-  ];
+/** Undefined if the site names one that isn't beside its globals.yml. */
+export function configFolder(folder: string, settings: Settings): string | undefined {
+  if (!settings.isSet("node_custom_config")) return path.join(folder, "config");
+  // The folder may be a copy, so only the end of the path counts.
+  const [value] = settings.peek("node_custom_config");
+  const own = path.join(folder, typeof value === "string" ? path.basename(value) : "");
+  return typeof value === "string" && isFolder(own) ? own : undefined;
 }
 
-/** Those that run Cinder's driver for LVM. A single controller needs no role for that. */
-function volumeHosts(reading: Reading): string[] {
-  const hosts = membersOf(reading, "cinder-volume-lvm", "cinder-volume", "storage").filter(
-    (host) => {
-      const settings = new Settings(reading, [host]);
-      return !hasNoCinder(settings) && settings.isOn("enable_cinder_backend_lvm");
-    },
-  );
+function membersByRole(
+  reading: Reading,
+  settings: Settings,
+  overrides: Overrides,
+): [Role, Members][] {
   const controllers = membersOf(reading, "control");
-  return controllers.length === 1 && hosts.every((host) => host === controllers[0]) ? [] : hosts;
-}
-
-/** A site that only leaves the setting out, but has backends, has meant to have volumes. */
-export const hasNoCinder = (settings: Settings): boolean =>
-  settings.isSet("enable_cinder") && !settings.isOn("enable_cinder");
-
-/** Of the first of these groups that has any. */
-export function membersOf({ groups, hosts }: Reading, ...names: readonly string[]): string[] {
-  const members = new Set(names.map((name) => groups.get(name)).find((each) => each?.length));
-  return [...hosts.keys()].filter((host) => members.has(host));
+  const isOvn = settings.text("neutron_plugin_agent") === "ovn";
+  const withLvm = cinderOf(reading, settings, overrides).lvmHosts;
+  // A single controller needs no role for LVM.
+  const needsNoRole =
+    controllers.hosts.length === 1 && withLvm.hosts.every((host) => host === controllers.hosts[0]);
+  return [
+    ["controller", controllers],
+    ["compute", membersOf(reading, "compute")],
+    [
+      "network",
+      membersOf(reading, isOvn ? "ovn-controller-network" : "neutron-l3-agent", "network"),
+    ],
+    // Otherwise the group storage only runs Cinder, and Ceph is someone else's.
+    [
+      "storage",
+      settings.isOn("enable_ceph") ? membersOf(reading, "ceph-osd", "storage") : membersOf(reading),
+    ],
+    ["volume", needsNoRole ? membersOf(reading) : withLvm],
+  ];
 }
 
 /** The names of the hosts that have one of these roles. */

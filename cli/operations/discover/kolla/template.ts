@@ -1,7 +1,7 @@
-import { isMap } from "../../../../components/config/tree";
+import { isMap, valueAt } from "../../../../components/config/tree";
 
 /**
- * The part of Jinja that settings are usually written in: variables, `not`, `and`, `or`, `==`, `!=`, `if … else`, and a few filters.
+ * The part of Jinja that settings are usually written in: variables, `not`, `and`, `or`, `==`, `!=`, `in`, `is defined`, `~`, lists, `if … else`, and a few filters.
  * Ansible's own evaluation would also run a site's lookups. Undefined stands for what can't be worked out.
  */
 
@@ -16,6 +16,8 @@ export function textOf(value: unknown): string | undefined {
     : undefined;
 }
 
+export const listOf = (text = ""): string[] => text.split(/\s*,\s*/).filter(Boolean);
+
 export function rendered(value: unknown, lookup: Lookup): unknown {
   if (Array.isArray(value)) return value.map((each) => rendered(each, lookup));
   if (isMap(value)) {
@@ -26,19 +28,42 @@ export function rendered(value: unknown, lookup: Lookup): unknown {
     );
   }
   if (typeof value !== "string") return value;
-  if (/\{[%#]/.test(value)) return undefined;
+  if (/\{[%#]/.test(value)) {
+    const chosen = withoutIf(value, lookup);
+    return chosen === undefined ? undefined : rendered(chosen, lookup);
+  }
   const parts = value
     .trim()
     .split(/\{\{(.*?)\}\}/s)
     .map((part, i) => (i % 2 === 1 ? new Expression(part, lookup).value() : part))
     .filter((part) => part !== "");
+  if (parts.length === 0) return "";
   if (parts.length === 1) return parts[0] ?? undefined;
   return parts.every((part) => textOf(part) !== undefined) ? parts.join("") : undefined;
 }
 
+/** A block that has no other in it. */
+const IF_BLOCK =
+  /\{%-?\s*if\b([^%]*?)-?%\}((?:(?!\{%).)*)(?:\{%-?\s*else\s*-?%\}((?:(?!\{%).)*))?\{%-?\s*endif\s*-?%\}/s;
+
+function withoutIf(text: string, lookup: Lookup): string | undefined {
+  const [block, condition = "", then = "", otherwise = ""] = IF_BLOCK.exec(text) ?? [];
+  const value = new Expression(condition, lookup).value();
+  if (block === undefined || !isKnown(value)) return undefined;
+  return text.replace(block, () => (isTruthy(value) ? then : otherwise));
+}
+
+/** As in Python, which takes an empty list or map for false. */
+const isTruthy = (value: unknown): boolean =>
+  typeof value === "object" && value !== null ? Object.keys(value).length > 0 : Boolean(value);
+
 const FILTERS = new Map<string, (value: unknown) => unknown>([
   ["bool", isTrue],
   ["int", (value) => (Number.isInteger(Number(value)) ? Number(value) : undefined)],
+  [
+    "length",
+    (value) => (typeof value === "string" || Array.isArray(value) ? value.length : undefined),
+  ],
   ["lower", (value) => textOf(value)?.toLowerCase()],
   ["string", textOf],
 ]);
@@ -76,33 +101,53 @@ class Expression {
     this.expect("else");
     const other = this.choice();
     if (!isKnown(condition)) return undefined;
-    return condition ? value : other;
+    return isTruthy(condition) ? value : other;
   }
 
   private either(): unknown {
     const left = this.both();
     if (!this.takes("or")) return left;
     const right = this.either();
-    return isKnown(left) && !left ? right : left;
+    return isKnown(left) && !isTruthy(left) ? right : left;
   }
 
   private both(): unknown {
     const left = this.negation();
     if (!this.takes("and")) return left;
     const right = this.both();
-    return left ? right : left;
+    return isTruthy(left) ? right : left;
   }
 
   private negation(): unknown {
     if (this.takes("not")) {
       const value = this.negation();
-      return isKnown(value) ? !value : undefined;
+      return isKnown(value) ? !isTruthy(value) : undefined;
     }
-    const left = this.filtered();
-    const operator = ["==", "!="].find((each) => this.takes(each));
+    const left = this.joined();
+    if (this.takes("is")) {
+      const isNegated = this.takes("not");
+      this.expect("defined");
+      return left === undefined ? undefined : (left !== null) !== isNegated;
+    }
+    const operator = ["==", "!=", "in", "not"].find((each) => this.takes(each));
     if (!operator) return left;
-    const right = this.filtered();
-    return isKnown(left) && isKnown(right) ? (left === right) === (operator === "==") : undefined;
+    if (operator === "not") this.expect("in");
+    const right = this.joined();
+    if (!isKnown(left) || !isKnown(right)) return undefined;
+    if (operator.endsWith("=")) return (left === right) === (operator === "==");
+    if (typeof right === "string")
+      return right.includes(textOf(left) ?? "") === (operator === "in");
+    if (!Array.isArray(right) || !right.every(isKnown)) return undefined;
+    return right.includes(left) === (operator === "in");
+  }
+
+  private joined(): unknown {
+    const parts = [this.filtered()];
+    while (this.takes("~")) parts.push(this.filtered());
+    if (parts.length === 1) return parts[0];
+    return parts.every((part) => ["number", "string"].includes(typeof part))
+      ? parts.join("")
+      : undefined;
   }
 
   private filtered(): unknown {
@@ -126,13 +171,28 @@ class Expression {
       this.expect(")");
       return value;
     }
+    if (token === "[") {
+      const items = this.tokens[0] === "]" ? [] : [this.choice()];
+      while (this.takes(",")) items.push(this.choice());
+      this.expect("]");
+      return items;
+    }
     if (/^["']./.test(token)) return token.slice(1, -1);
     if (/^\d+$/.test(token)) return Number(token);
     if (/^(?:true|false)$/i.test(token)) return isTrue(token);
     const [name = "", ...keys] = token.split(".");
-    // Ansible would have these from the hosts, or from the whole inventory.
-    if (!/^\w+$/.test(name) || /^(?:ansible_(?!host$|user$)|hostvars$|groups$)/.test(name))
+    while (this.takes("[")) {
+      keys.push(textOf(this.choice()) ?? "");
+      this.expect("]");
+    }
+    // Ansible would have these from the hosts.
+    if (
+      !/^\w+$/.test(name) ||
+      /^(?:ansible_(?!host$|user$)|hostvars$|group_names$|inventory_hostname_short$|omit$)/.test(
+        name,
+      )
+    )
       return undefined;
-    return keys.reduce((value, key) => (isMap(value) ? value[key] : undefined), this.lookup(name));
+    return keys.reduce((value, key) => valueAt(value, [key]), this.lookup(name));
   }
 }
