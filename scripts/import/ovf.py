@@ -1,17 +1,17 @@
-"""ovf.py FILE: print the VMs of an OVA or OVF file as JSON. It unpacks nothing, and says where each disk is in the archive."""
+"""ovf.py FILE: print the description in an OVA or OVF file as JSON, and where each file is that it names. It unpacks nothing."""
 
 import json
 import os
 import re
 import sys
 import tarfile
+import urllib.parse
 from typing import Any, NoReturn
 from xml.etree import ElementTree as ET
 
 MOST_TEXT_BYTES = 16 << 20
 MOST_MEMBERS = 1000
-# Resource types of CIM_ResourceAllocationSettingData.
-CPU, MEMORY, NIC, DISK = "3", "4", "10", "17"
+MOST_LEVELS = 100
 
 Place = dict[str, Any]
 
@@ -37,9 +37,12 @@ def archived(path: str) -> dict[str, Place]:
     return places
 
 
-def beside(path: str) -> dict[str, Place]:
-    with os.scandir(os.path.dirname(path)) as entries:
-        return {each.name: {"file": each.path} for each in entries if each.is_file(follow_symlinks=False)}
+def beside(path: str, names: list[str]) -> dict[str, Place]:
+    """Return those that are plain files in its folder or below, without a link on the way."""
+    folder = os.path.dirname(path)
+    inside = [name for name in names if not os.path.isabs(name) and ".." not in name.split("/")]
+    direct = [name for name in inside if os.path.realpath(f"{folder}/{name}") == os.path.join(os.path.realpath(folder), name)]
+    return {name: {"file": os.path.join(folder, name)} for name in direct if os.path.isfile(os.path.join(folder, name))}
 
 
 def content(place: Place) -> bytes:
@@ -52,76 +55,63 @@ def content(place: Place) -> bytes:
 
 
 def parse(text: bytes) -> ET.Element:
-    """Parse XML, and drop the namespaces, which differ between the versions of OVF."""
     if b"<!DOCTYPE" in text.replace(b"\0", b""):
         refuse("its description has a DOCTYPE, which can name other files")
     try:
-        root = ET.fromstring(text)
+        # oVirt pads it with zeros. In UTF-16, they are a part of the text.
+        return ET.fromstring(text if b"\0" in text[:4] else text.rstrip(b"\0"))
     except LookupError as error:
         refuse(f"its description has an {error}", 'save it as UTF-8, with encoding="UTF-8" in its first line')
-    for node in root.iter():
-        node.tag = node.tag.rpartition("}")[2]
-        node.attrib = {key.rpartition("}")[2]: value for key, value in node.attrib.items()}
-    return root
 
 
-def mebibytes(item: ET.Element) -> int:
-    units = item.findtext("AllocationUnits", "MegaBytes").replace(" ", "").lower()
-    power = re.fullmatch(r"byte\*2\^(\d\d?)", units)
-    bits = int(power[1]) if power else {"byte": 0, "kilobytes": 10, "megabytes": 20, "gigabytes": 30}[units]
-    return (int(item.findtext("VirtualQuantity", "")) << bits) >> 20
+def local(name: str) -> str:
+    return name.rpartition("}")[2]
 
 
-def disk_place(root: ET.Element, item: ET.Element, places: dict[str, Place]) -> Place:
-    name = item.findtext("HostResource", "").rpartition("/")[2]
-    reference = {each.get("diskId"): each.get("fileRef") for each in root.iter("Disk")}.get(name, name)
-    file = next((each for each in root.iter("File") if each.get("id") == reference), None)
-    if file is None:
-        refuse(f"the disk {name!r} has no file")
-    href = file.get("href", "")
-    if file.get("compression", "identity") != "identity" or "chunkSize" in file.attrib:
-        refuse(f"{href!r} is compressed or split", "unpack it, and import the disk files")
-    return places.get(os.path.normpath(href)) or refuse(f"it names the file {href!r}, which is not a part of it")
-
-
-def describe(root: ET.Element, system: ET.Element, places: dict[str, Place]) -> dict[str, Any]:
-    sizes = list(root.iterfind("DeploymentOptionSection/Configuration"))
-    usual = next((each for each in sizes if each.get("default") == "true"), sizes[0] if sizes else None)
-    size = "" if usual is None else usual.get("id", "")
-    items: dict[str, list[ET.Element]] = {}
-    for item in system.iterfind("VirtualHardwareSection[1]/*[ResourceType]"):
-        if size in item.get("configuration", size).split(" ") and item.get("bound", "normal") == "normal":
-            items.setdefault(item.findtext("ResourceType", "").strip(), []).append(item)
-    settings = {each.get("key"): each.get("value") for each in system.iter("Config")}
-    is_uefi = settings.get("firmware") == "efi" or any("EFI" in x.get("type", "") for x in system.iter("Firmware"))
-    kinds = [f"{x.get('osType', '')} {' '.join(x.itertext())}" for x in system.iter("OperatingSystemSection")]
-    has_tpm = any(each.text == "vmware.vtpm" for each in system.iter("ResourceSubType"))
+def tree(node: ET.Element, level: int = 0) -> dict[str, Any]:
+    """Drop the namespaces, which differ between the versions of OVF. Where two attributes then have one name, the standard's wins."""
+    if level > MOST_LEVELS:
+        refuse(f"expected at most {MOST_LEVELS} levels in its description, got more")
+    attributes = dict(sorted(node.attrib.items(), key=lambda each: "dmtf.org" in each[0]))
+    kind = attributes.pop("{http://www.w3.org/2001/XMLSchema-instance}type", "")
+    is_generic = kind and local(node.tag) in ("Content", "Section")
     return {
-        "name": system.findtext("Name") or system.attrib["id"],
-        "vcpus": int(items[CPU][-1].findtext("VirtualQuantity", "")),
-        "ramMiB": mebibytes(items[MEMORY][-1]),
-        "firmware": "uefi" if is_uefi else "bios",
-        "isWindows": "windows" in "".join(kinds).lower(),
-        "disks": [disk_place(root, each, places) for each in items.get(DISK, [])],
-        "ports": [
-            {"network": each.findtext("Connection") or "default", "mac": each.findtext("Address") or None} for each in items.get(NIC, [])
-        ],
-        "blockers": ["it has a TPM, whose keys can't move. Fix: decrypt its disks, and remove the TPM"] * has_tpm,
+        "tag": kind.rpartition(":")[2].removesuffix("_Type") if is_generic else local(node.tag),
+        "attributes": {local(key): value for key, value in attributes.items()},
+        "text": (node.text or "").strip(),
+        "children": [tree(each, level + 1) for each in node],
     }
+
+
+def spellings(href: str) -> list[str]:
+    """It should be a URL, but some makers write the file's name as it is."""
+    return [os.path.normpath(each) for each in (href, urllib.parse.unquote(href))]
 
 
 def main(path: str) -> None:
     is_archive = path.lower().endswith(".ova")
-    places = archived(path) if is_archive else beside(path)
-    names = [name for name in places if name.lower().endswith(".ovf")] if is_archive else [os.path.basename(path)]
+    places = archived(path) if is_archive else {os.path.basename(path): {"file": path}}
+    # macOS adds a file ._NAME for each.
+    names = [name for name in places if name.lower().endswith(".ovf") and not (is_archive and os.path.basename(name).startswith("._"))]
     if len(names) != 1:
         refuse(f"expected one .ovf file in it, got {len(names)}")
-    if manifest := places.get(f"{names[0][:-4]}.mf"):
-        sums = re.findall(r"^(SHA\d+) ?\((.+)\) ?= ?(\w+)", content(manifest).decode("utf-8-sig"), re.MULTILINE)
-        for algorithm, name, digest in sums:
-            places.get(name, {})["checksum"] = f"{algorithm}:{digest}".lower()
-    root = parse(content(places[names[0]] if is_archive else {"file": path}))
-    json.dump([describe(root, each, places) for each in root.iter("VirtualSystem")], sys.stdout)
+    root = parse(content(places[names[0]]))
+    if root.tag.startswith("{http://www.vmware.com/schema/ovf/1/envelope}"):
+        refuse("expected OVF 1.0 or 2.0, got OVF 0.9", "export it as OVF 1.0 or 2.0, or import the disk files")
+    hrefs = [value for each in root.iterfind("{*}References/{*}File") for key, value in each.attrib.items() if local(key) == "href"]
+    manifest = f"{names[0][:-4]}.mf"
+    if not is_archive:
+        places = beside(path, [manifest, *(name for href in hrefs for name in spellings(href))])
+
+    def place_of(href: str) -> Place | None:
+        within = (os.path.join(os.path.dirname(names[0]), name) for name in spellings(href))
+        return next((places[name] for name in within if name in places), None)
+
+    if manifest in places:
+        sums = re.findall(r"(?im)^\s*SHA(?:2?-)?(\d+) ?\((.+)\) ?= ?(\w+)", content(places[manifest]).decode("utf-8-sig"))
+        for bits, name, digest in sums:
+            (place_of(name) or {})["checksum"] = f"sha{bits}:{digest}".lower()
+    json.dump({"envelope": tree(root), "places": {href: place for href in hrefs if (place := place_of(href))}}, sys.stdout)
 
 
 if __name__ == "__main__":

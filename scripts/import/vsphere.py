@@ -1,13 +1,12 @@
 """Carry out one request to vCenter or ESXi. It comes as JSON on standard input, because it has the password.
 
-describe prints the VMs as JSON, shutdown asks one to shut down, modified prints when a disk last changed, and read prints a disk's bytes.
+describe prints the VMs as JSON, shutdown asks one to shut down, modified prints when its disks last changed, and read prints a disk's bytes.
 """
 
 import base64
 import fnmatch
 import hashlib
 import http.client
-import ipaddress
 import json
 import posixpath
 import re
@@ -19,7 +18,7 @@ import urllib.parse
 from typing import Any
 
 from pyVim import connect
-from pyVmomi import vim, vmodl
+from pyVmomi import VmomiSupport, vim, vmodl
 
 CHUNK = 1 << 20
 SILENCE_SECONDS = 300
@@ -48,69 +47,69 @@ def trust(host: str, port: int, thumbprint: str | None) -> ssl.SSLContext:
     return context
 
 
-def devices(config: Any, kind: Any) -> list[Any]:
-    return [each for each in config.hardware.device if isinstance(each, kind)]
+def flat(value: Any, path: str = "") -> dict[str, str]:
+    """Return each field that is set, by its path. Of a list, only its length counts."""
+    if isinstance(value, VmomiSupport.DataObject):
+        names = [each.name for each in value._GetPropertyList() if not each.name.startswith("dynamic")]
+        return {key: text for name in names for key, text in flat(getattr(value, name), f"{path}.{name}".lstrip(".")).items()}
+    if isinstance(value, list):
+        return {path: str(len(value))} if value else {}
+    if isinstance(value, bool):
+        return {path: str(value).lower()}
+    return {} if value is None or not str(value) else {path: str(value)}
 
 
-def blockers(vm: Any, config: Any) -> list[str]:
-    found = []
-    if vm.rootSnapshot:
-        found.append("it has snapshots. Fix: delete them in vSphere")
-    if config.keyId is not None:
-        found.append("it is encrypted. Fix: decrypt it in vSphere")
-    if devices(config, vim.vm.device.VirtualTPM):
-        found.append("it has a TPM, whose keys can't move. Fix: decrypt its disks, and remove the TPM")
-    if devices(config, vim.vm.device.VirtualPCIPassthrough):
-        found.append("it has a PCI device. Fix: remove the device")
-    for disk in devices(config, vim.vm.device.VirtualDisk):
-        backing = disk.backing
-        if not isinstance(backing, vim.vm.device.VirtualDisk.FlatVer2BackingInfo) or backing.parent is not None:
-            found.append(f"{disk.deviceInfo.label} is a raw device, or depends on another disk. Fix: clone the VM")
-        elif backing.sharing == "sharingMultiWriter":
-            found.append(f"{disk.deviceInfo.label} is shared with other VMs. Fix: detach it")
-        elif (kind := backing.datastore.summary.type).lower() in ("vsan", "vsand", "vvol", "pmem"):
-            found.append(f"{disk.deviceInfo.label} is on {kind}. Fix: move it to a VMFS or NFS datastore")
+def device(vm: Any, one: Any) -> dict[str, Any]:
+    found = {
+        "types": [each._wsdlName for each in type(one).__mro__ if hasattr(each, "_wsdlName")],
+        "backing": getattr(one.backing, "_wsdlName", ""),
+        "settings": flat(one),
+    }
+    if isinstance(one, vim.vm.device.VirtualEthernetCard):
+        group = getattr(getattr(one.backing, "port", None), "portgroupKey", None)
+        names = [each.name for each in vm.network if group and getattr(each, "key", None) == group]
+        found["network"] = urllib.parse.unquote(names[0] if names else getattr(one.backing, "deviceName", one.deviceInfo.summary))
+        found["addresses"] = [ip for each in vm.guest.net if each.deviceConfigId == one.key for ip in each.ipAddress]
+    if isinstance(one, vim.vm.device.VirtualDisk) and (store := getattr(one.backing, "datastore", None)):
+        found["datastoreType"] = store.summary.type
     return found
 
 
-def port(vm: Any, nic: Any) -> dict[str, Any]:
-    group = getattr(getattr(nic.backing, "port", None), "portgroupKey", None)
-    names = [each.name for each in vm.network if group and getattr(each, "key", None) == group]
-    reported = [ip for each in vm.guest.net if each.deviceConfigId == nic.key for ip in each.ipAddress]
-    return {
-        "network": names[0] if names else getattr(nic.backing, "deviceName", nic.deviceInfo.summary),
-        "mac": nic.macAddress,
-        "addresses": [ip for ip in reported if not ipaddress.ip_address(ip).is_link_local],
-    }
-
-
 def describe(vm: Any) -> dict[str, Any]:
-    config = vm.config
-    disks = sorted(devices(config, vim.vm.device.VirtualDisk), key=lambda disk: disk.key)
+    """Report all that vSphere has, and judge nothing. A VM whose files are out of reach has no configuration."""
+    config, guest, runtime = vm.config or vim.vm.ConfigInfo(), vm.guest, vm.runtime
+    settings = flat(config) | flat(config.hardware)
+    apart = ("device", "extraConfig", "hardware", "vAppConfig")
     order = config.bootOptions.bootOrder if config.bootOptions else []
-    first = [each.deviceKey for each in order if isinstance(each, vim.vm.BootOptions.BootableDiskDevice)][:1]
     return {
-        "id": config.instanceUuid,
-        "name": urllib.parse.unquote(config.name),
-        "vcpus": config.hardware.numCPU,
-        "ramMiB": config.hardware.memoryMB,
-        "firmware": "uefi" if config.firmware == "efi" else "bios",
-        "isWindows": (config.guestId or "").startswith("win"),
-        "power": vm.runtime.powerState,
-        "hasTools": vm.guest.toolsRunningStatus == "guestToolsRunning",
-        "disks": [
-            {"path": getattr(disk.backing, "fileName", disk.deviceInfo.label), "bytes": disk.capacityInKB * 1024}
-            for disk in sorted(disks, key=lambda disk: disk.key not in first)
-        ],
-        "ports": [port(vm, nic) for nic in devices(config, vim.vm.device.VirtualEthernetCard)],
-        "blockers": blockers(vm, config),
+        "id": config.instanceUuid or vm._moId,
+        "name": urllib.parse.unquote(vm.name),
+        "connection": runtime.connectionState if config.hardware else "inaccessible",
+        "power": runtime.powerState,
+        "hasTools": guest.toolsRunningStatus == "guestToolsRunning",
+        "hasSnapshots": bool(vm.rootSnapshot),
+        "hostname": guest.hostName or "",
+        "runningGuestId": guest.guestId or "",
+        "settings": {key: text for key, text in settings.items() if key.partition(".")[0] not in apart},
+        "extras": {each.key: str(each.value) for each in config.extraConfig},
+        "properties": [each.id for each in config.vAppConfig.property if each.userConfigurable] if config.vAppConfig else [],
+        "bootOrder": [str(getattr(each, "deviceKey", each._wsdlName)) for each in order],
+        "devices": [device(vm, each) for each in config.hardware.device] if config.hardware else [],
     }
 
 
 def all_vms(content: Any, pattern: str) -> list[Any]:
     view = content.viewManager.CreateContainerView(content.rootFolder, [vim.VirtualMachine], True)
     named = [vm for vm in view.view if fnmatch.fnmatchcase(urllib.parse.unquote(vm.name), pattern)]
-    return [vm for vm in named if vm.config is not None and not vm.config.template]
+    return [vm for vm in named if not getattr(vm.config, "template", False)]
+
+
+def check_off(vm: Any) -> None:
+    """Without its host, vCenter knows only the last state."""
+    runtime = vm.runtime
+    state = runtime.powerState if runtime.connectionState == "connected" else runtime.connectionState
+    if state != "poweredOff":
+        sys.exit(f"expected {vm.name} to be off, got {state}. Fix: keep it from starting, and run the command again")
 
 
 def one_vm(content: Any, uuid: str) -> Any:
@@ -187,8 +186,12 @@ def main(request: dict[str, Any]) -> None:
         elif request["action"] == "shutdown":
             vms[0].ShutdownGuest()
         elif request["action"] == "modified":
-            print(modified(vms[0], request["path"]))
+            disks = [each for each in vms[0].config.hardware.device if isinstance(each, vim.vm.device.VirtualDisk)]
+            times = {each.backing.fileName: modified(vms[0], each.backing.fileName) for each in disks}
+            check_off(vms[0])
+            json.dump(times, sys.stdout, sort_keys=True)
         else:
+            check_off(vms[0])
             center = datacenter(content, vms[0])
     finally:
         connect.Disconnect(session)

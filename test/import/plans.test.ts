@@ -175,7 +175,7 @@ for (const [what, make, message] of [
   [
     "a Proxmox VM without its disk",
     (at) => written(at("100.conf"), fixture("100.conf")),
-    /100\.conf:\d+: expected the disk local-lvm:vm-100-disk-1 .* Fix: copy it to .*vm-100-disk-1\.qcow2/,
+    /100\.conf:\d+: expected the disk local-lvm:vm-100-disk-1 .* Fix: copy it to .*local-lvm\/vm-100-disk-1\.qcow2/,
   ],
   [
     "a password in vSphere's address",

@@ -2,28 +2,75 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import test from "ava";
+import { createInterface } from "node:readline";
+import test, { type ExecutionContext } from "ava";
 import { Downloads } from "../../cli/operations/import/download";
+import type { Plan } from "../../cli/operations/import/plan";
 import { vSphereRemote } from "../../cli/operations/import/sources/vsphere";
 import { MIB, rawDisk, World } from "./support/world";
 
 // vSphere, against govmomi's simulator with a real disk in its datastore.
 
-test.serial("a VM of vSphere is shut down and imported", async (t) => {
-  const world = await World.start(t);
+const USER = "importer@vsphere.local";
+
+/** @param descriptions OVF files, for more VMs. */
+async function simulate(
+  t: ExecutionContext,
+  world: World,
+  ...descriptions: readonly string[]
+): Promise<Record<"datastore" | "host" | "source" | "thumbprint", string>> {
   process.env.VSPHERE_PASSWORD = "right";
   execFileSync("go", ["build", "-buildvcs=false", "-o", world.at("vcsim"), "."], {
     cwd: path.join(__dirname, "support/vcsim"),
   });
-  const simulator = spawn(world.at("vcsim"), {
+  const simulator = spawn(world.at("vcsim"), descriptions, {
     env: { ...process.env, TMPDIR: world.at("") },
     stdio: ["pipe", "pipe", "inherit"],
   });
   t.teardown(() => simulator.kill());
-  const { datastore, host, thumbprint } = JSON.parse(
-    String(await once(simulator.stdout, "data")),
-  ) as Record<"datastore" | "host" | "thumbprint", string>;
-  const source = `vsphere://importer@vsphere.local@${host}`;
+  const [line] = (await once(createInterface(simulator.stdout), "line")) as [string];
+  const found = JSON.parse(line) as Record<"datastore" | "host" | "thumbprint", string>;
+  return { ...found, source: `vsphere://${USER}@${found.host}` };
+}
+
+test.serial("a VM has the same plan from vSphere as from its export", async (t) => {
+  const world = await World.start(t);
+  const original = fs.readFileSync(path.join(__dirname, "../fixtures/import/router.ovf"), "utf8");
+  const variants = {
+    "twin-bsd": original,
+    "twin-windows": original
+      .replace("freebsd13_64Guest", "windows2019srv_64Guest")
+      .replace('value="bios"', 'value="efi"'),
+  };
+  const files = Object.entries(variants).map(([name, text]) => {
+    rawDisk(world.at(`${name}-system.img`), 8);
+    rawDisk(world.at(`${name}-data.img`), 16);
+    fs.writeFileSync(world.at(`${name}.ovf`), text.replaceAll("router", name));
+    return world.at(`${name}.ovf`);
+  });
+  const { source, thumbprint } = await simulate(t, world, ...files);
+  /** Without what says where the data is. An export is off, and can't tell whether it ran. */
+  const essence = ({ flavors, notes, projects }: Plan): unknown =>
+    JSON.parse(
+      JSON.stringify({ flavors, notes, projects }, (key, value: unknown) =>
+        ["from", "id", "outage", "running"].includes(key) ? undefined : value,
+      ),
+    );
+  const direct = await world.plan([`${source}/twin-*`], { thumbprint });
+  t.deepEqual(essence(direct), essence(await world.plan(files)));
+  t.like(direct.projects[0]!.servers, [
+    {
+      system: "other",
+      convert: false,
+      disks: [{ bus: "scsi", properties: { hw_scsi_model: "vmpvscsi", hw_vif_model: "vmxnet3" } }],
+    },
+    { system: "windows", convert: true, firmware: "uefi", secureBoot: true },
+  ]);
+});
+
+test.serial("a VM of vSphere is shut down and imported", async (t) => {
+  const world = await World.start(t);
+  const { datastore, host, source, thumbprint } = await simulate(t, world);
 
   await t.throwsAsync(world.plan([source]), {
     message: new RegExp(`doesn't trust its certificate.* add --thumbprint ${thumbprint}$`),
@@ -70,15 +117,20 @@ test.serial("a VM of vSphere is shut down and imported", async (t) => {
     64,
     [0, 30, 63],
   );
+  const direct = await vSphereRemote({ kind: "vsphere", host, user: USER, thumbprint });
+  await t.throwsAsync(direct.version(disk, web), {
+    message: /expected web to be off, got poweredOn/,
+  });
+  await t.throwsAsync(direct.check([{ ...web!, disks: [] }], []), {
+    message: /the plan lacks its disk \[LocalDS_0\]/,
+  });
   await world.run(plan, { servers: ["web"] });
   t.true(world.said.includes(`web: shutting down at ${host}`));
   t.true(world.cloud.holds("web-0", flat));
   t.false((await world.plan([`${source}/web`], { thumbprint })).projects[0]!.servers[0]!.running);
 
   // A download that ends early goes on from there.
-  const offered = await (
-    await vSphereRemote({ kind: "vsphere", host, user: "importer@vsphere.local", thumbprint })
-  ).offer(disk, "1");
+  const offered = await direct.offer(disk, "1");
   const [downloads, whole, offsets] = [
     new Downloads(world.at("again"), world.say),
     fs.readFileSync(flat),
@@ -97,4 +149,8 @@ test.serial("a VM of vSphere is shut down and imported", async (t) => {
   t.deepEqual(offsets, [0, 31 * MIB]);
   t.true(fs.readFileSync(file).equals(whole));
   t.true(fs.statSync(file).blocks * 512 < 4 * MIB);
+
+  await direct.version(disk, web);
+  fs.utimesSync(flat, 0, 0);
+  await t.throwsAsync(direct.version(disk, web), { message: /has changed since the copy began/ });
 });

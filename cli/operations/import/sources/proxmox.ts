@@ -1,68 +1,16 @@
-import * as fs from "node:fs";
 import * as net from "node:net";
 import * as path from "node:path";
 import { readText } from "../../../../components/config/text-file";
-import type { DiskFile, From } from "../plan";
-import { digest, isInstalled, output } from "../tools";
-import { type Machine, measured } from "./machine";
+import type { From } from "../plan";
+import { digest, MIB } from "../tools";
+import { measured } from "./machine";
+import { findVolume } from "./qemu-server/copies";
+import { CARD_MODELS, DRIVE, factsOf, sectionFacts } from "./qemu-server/keys";
+import { bytesOf, decoded, sectionsOf, type Setting } from "./qemu-server/parse";
+import { type Fact, isOn } from "./rules/facts";
+import { type Card, type Controller, type Machine, macOf, ranked } from "./rules/model";
 
 /** A VM of Proxmox VE, from its file in /etc/pve/qemu-server. */
-
-interface Setting {
-  readonly key: string;
-  /** `FILE:LINE`. */
-  readonly place: string;
-  /** The part without a name. */
-  readonly value: string;
-  readonly options: Readonly<Record<string, string | undefined>>;
-}
-
-/** Snapshots and pending changes follow in sections, and are left out. */
-function settingsOf(text: string, file: string): Setting[] {
-  const lines = text.replace(/^[ \t]*\[[^]*/m, "").split("\n");
-  return lines.flatMap((line, i) => {
-    const place = `${file}:${i + 1}`;
-    if (/^\s*(#|$)/.test(line)) return [];
-    const [, key, rest] = /^\s*([a-z][\w.-]*)\s*:(.*)$/.exec(line.trimEnd()) ?? [];
-    if (!key)
-      throw new Error(
-        `${place}: expected KEY: VALUE. Fix: use the file from Proxmox's /etc/pve/qemu-server`,
-      );
-    const parts = rest!
-      .split(",")
-      .map((part) => part.trim().split(/=(.*)/, 2) as [string, string?]);
-    return {
-      key,
-      place,
-      value: parts.find((part) => part.length === 1)?.[0] ?? "",
-      options: Object.fromEntries(parts.map(([name, value]) => [name, value])),
-    };
-  });
-}
-
-/** Proxmox's storage knows the path. On another machine, the disk is beside the configuration. */
-async function onThisMachine(folder: string, volume: string, place: string): Promise<DiskFile> {
-  const name = path.basename(volume.replace(/^[\w.-]+:/, ""));
-  const stem = name.replace(/\.(qcow2|raw|vmdk)$/, "");
-  const copies = [name, `${stem}.qcow2`, `${stem}.raw`].map((each) => path.join(folder, each));
-  const ask = async (): Promise<string[]> =>
-    isInstalled("pvesm") ? [(await output(place, ["pvesm", "path", "--", volume], 60)).trim()] : [];
-  const file = copies.find(fs.existsSync) ?? (await ask()).find(fs.existsSync);
-  if (!file)
-    throw new Error(
-      `${place}: expected the disk ${volume} as a file or device, got none. Fix: copy it to ${copies[1]!}, see docs/from-proxmox.md`,
-    );
-  // By the name, because a raw disk holds whatever its VM wrote.
-  return {
-    file,
-    format: file.endsWith(".qcow2") ? "qcow2" : file.endsWith(".vmdk") ? "vmdk" : "raw",
-  };
-}
-
-const BLOCKERS = {
-  "^tpmstate": "it has a TPM, whose keys can't move. Fix: decrypt its disks, and remove",
-  "^(hostpci|usb|virtiofs)\\d": "it uses a device or a folder of its host. Fix: remove",
-};
 
 /**
  * Finds the data of a volume, such as `local-lvm:vm-100-disk-0`.
@@ -70,86 +18,165 @@ const BLOCKERS = {
  */
 export type Locate = (volume: string, place: string) => Promise<{ from: From; bytes: number }>;
 
-export const fromProxmox = (file: string): Promise<Machine> =>
-  readProxmox(readText(file), file, async (volume, place) =>
-    measured(await onThisMachine(path.dirname(file), volume, place)),
-  );
+type Settings = ReadonlyMap<string, Setting>;
 
-/** @param file Names the text in errors, and ends in `VMID.conf`. */
-export async function readProxmox(text: string, file: string, locate: Locate): Promise<Machine> {
-  const all = settingsOf(text, file);
-  const get = (key: string): Setting | undefined => all.findLast((each) => each.key === key);
-  const like = (pattern: RegExp): Setting[] =>
-    all
-      .filter(({ key }) => pattern.test(key))
-      .sort((a, b) => a.key.localeCompare(b.key, "en", { numeric: true }));
+/** LVM rounds a volume up to its extents. */
+const SIZE_STEP = 4 * MIB;
+/** The order in which Proxmox looks for a disk to boot from. */
+const BUSES = ["ide", "scsi", "virtio", "sata"];
+const SCSI: Readonly<Record<string, Controller>> = {
+  lsi: "lsilogic",
+  lsi53c810: "lsi53c810",
+  megasas: "lsisas1078",
+  pvscsi: "vmpvscsi",
+  "virtio-scsi-pci": "virtio-scsi",
+  "virtio-scsi-single": "virtio-scsi",
+};
+const CARD_MODEL = new RegExp(`^(${CARD_MODELS.replaceAll(" ", "|")})$`);
+
+const volumeOf = ({ options, value }: Setting): string => options.file ?? options.volume ?? value;
+const busOf = ({ key }: Setting): string => key.replace(/\d+$/, "");
+
+const like = (settings: Settings, pattern: RegExp): Setting[] =>
+  [...settings.values()]
+    .filter(({ key }) => pattern.test(key))
+    .sort((a, b) => a.key.localeCompare(b.key, "en", { numeric: true }));
+
+/** What a drive holds, unless that is a disk to copy. */
+function notCopied(drive: Setting): Fact[] | undefined {
+  const [{ key, options, place }, volume] = [drive, volumeOf(drive)];
+  if (!volume) throw new Error(`${place}: expected a volume for ${key}, got none. Fix: correct it`);
+  if (volume === "none") return [];
+  if (/[:/](vm-\d+-)?cloudinit(\.\w+)?$/.test(volume)) return [{ kind: "cloudInit", what: key }];
+  const what = `${key}: ${volume}`;
+  if (options.media === "cdrom" || volume === "cdrom") return [{ kind: "medium", what }];
+  return volume.startsWith("/dev/") ? [{ kind: "hostDisk", what }] : undefined;
+}
+
+function drivesOf(settings: Settings): { disks: Setting[]; facts: Fact[] } {
+  const drives = like(settings, DRIVE).sort(
+    (a, b) => BUSES.indexOf(busOf(a)) - BUSES.indexOf(busOf(b)),
+  );
+  const disks = drives.filter((each) => !notCopied(each));
+  const facts = drives.flatMap((each) => notCopied(each) ?? []);
+  const boot = settings.get("boot");
+  // Its letters, such as cdn, count only without an order.
+  const order = boot?.options.order?.split(/[;\s]+/);
+  const letters = (boot?.options.legacy ?? boot?.value ?? "") || "cdn";
+  const named = (order ?? [settings.get("bootdisk")?.value]).flatMap((name) =>
+    disks.filter(({ key }) => key === name),
+  );
+  const fromDisk = order ? named.length > 0 : letters.includes("c");
+  if (!fromDisk && disks.length > 0 && facts.every(({ kind }) => kind !== "hostDisk"))
+    facts.push({ kind: "bootOther", what: `boot: ${boot!.text}` });
+  else if (named.length === 0 && disks.length > 1)
+    facts.push({ kind: "bootGuess", what: disks[0]!.key });
+  return { disks: ranked(disks, named), facts };
+}
+
+function cardOf({ key, options, place, value }: Setting, settings: Settings): Card {
+  // As in virtio=BC:24:11:00:00:01.
+  const named = Object.keys(options).find((each) => CARD_MODEL.test(each));
+  const address = options.macaddr ?? options[named ?? ""];
+  if (address && !macOf(address))
+    throw new Error(`${place}: expected a MAC address for ${key}, got ${address}. Fix: correct it`);
+  const given = settings.get(key.replace("net", "ipconfig"))?.options;
+  return {
+    label: key,
+    network: [options.bridge ?? "default", options.tag].filter(Boolean).join("."),
+    mac: macOf(address),
+    addresses: [given?.ip, given?.ip6]
+      .map((each) => each?.split("/")[0] ?? "")
+      .filter((each) => net.isIP(each)),
+    model: (named ?? options.model ?? value).replace(/^e1000-.*/, "e1000"),
+    isConnected: !isOn(options.link_down),
+  };
+}
+
+function sizesOf(settings: Settings): Pick<Machine, "ramMiB" | "vcpus"> {
   function number(key: string, usual: number): number {
-    const setting = get(key);
+    const setting = settings.get(key);
     const text = setting ? (setting.options.current ?? setting.value) : String(usual);
     if (/^[1-9]\d*$/.test(text)) return Number(text);
+    if (key === "vcpus" && text === "0") return usual;
     throw new Error(
       `${setting!.place}: expected a whole number for ${key}, got ${text}. Fix: correct it`,
     );
   }
-  if (get("rootfs"))
+  return {
+    vcpus: number("vcpus", number("cores", 1) * number("sockets", number("smp", 1))),
+    ramMiB: number("memory", 512),
+  };
+}
+
+function firmwareOf(
+  settings: Settings,
+): Pick<Machine, "chipset" | "clock" | "facts" | "firmware" | "secureBoot"> {
+  const isUefi = settings.get("bios")?.value.toLowerCase() === "ovmf";
+  const secureBoot = isUefi && isOn(settings.get("efidisk0")?.options["pre-enrolled-keys"]);
+  const localTime = settings.get("localtime");
+  return {
+    firmware: isUefi ? "uefi" : "bios",
+    secureBoot,
+    chipset: settings.get("machine")?.text.includes("q35") ? "q35" : "pc",
+    clock: localTime && (isOn(localTime.value) ? "local" : "utc"),
+    facts: secureBoot ? [{ kind: "keys", what: "efidisk0" }] : [],
+  };
+}
+
+/** @param file Names the text in errors, and ends in `VMID.conf`. */
+export async function readProxmox(text: string, file: string, locate: Locate): Promise<Machine> {
+  const [main, ...others] = sectionsOf(text, file);
+  const settings: Settings = new Map(main.settings.map((each) => [each.key, each]));
+  const get = (key: string): string | undefined => settings.get(key)?.text;
+  if (settings.has("rootfs"))
     throw new Error(
       `${file}: expected a VM, got a container, which has no kernel. Fix: install its application on a new server`,
     );
-
-  const drives = like(/^(ide|sata|scsi|virtio)\d+$/).filter(
-    ({ options, value }) => options.media !== "cdrom" && !/^none$|cloudinit/.test(value),
-  );
-  const order = [...(get("boot")?.options.order?.split(";") ?? []), get("bootdisk")?.value];
-  const boot =
-    order.map((key) => drives.find((each) => each.key === key)).find(Boolean) ?? drives[0];
-  const isScsi =
-    boot?.key.startsWith("scsi") === true &&
-    get("scsihw")?.value.startsWith("virtio-scsi") === true;
-  const nics = like(/^net\d+$/);
-  const isWindows = get("ostype")?.value.startsWith("w") === true;
-  const lacksNic =
-    isWindows &&
-    nics.some(({ options, value }) => !options.virtio && (options.model ?? value) !== "virtio");
-  const hasVirtio = (isScsi || boot?.key.startsWith("virtio") === true) && !lacksNic;
-  const machine = get("machine");
-  const disks = [
-    ...drives.filter((each) => each === boot),
-    ...drives.filter((each) => each !== boot),
-  ];
+  const [drives, firmware] = [drivesOf(settings), firmwareOf(settings)];
+  const ostype = get("ostype") ?? "other";
+  const repeated = main.settings.filter((each) => get(each.key) !== each.text);
   return {
-    id: digest(get("smbios1")?.options.uuid ?? file, path.basename(file)),
-    name: get("name")?.value ?? `vm-${path.parse(file).name}`,
-    vcpus: number("vcpus", number("cores", 1) * number("sockets", 1)),
-    ramMiB: number("memory", 512),
-    firmware: get("bios")?.value === "ovmf" ? "uefi" : "bios",
-    isWindows,
-    hasVirtio,
+    id: digest(settings.get("smbios1")?.options.uuid ?? file, path.basename(file)),
+    name: (get("name") ?? "") || `vm-${path.parse(file).name}`,
+    // As Proxmox passes it to cloud-init.
+    hostname: get("name"),
+    description: decoded([...main.comments, get("description") ?? ""].join("\n")),
+    tags: get("tags")?.match(/[^\s,;]+/g) ?? [],
+    ...sizesOf(settings),
+    system: /^l2[46]$/.test(ostype) ? "linux" : ostype.startsWith("w") ? "windows" : "other",
+    systemVersion: ostype,
+    ...firmware,
     disks: await Promise.all(
-      disks.map(({ options, place, value }) => locate(options.file ?? value, place)),
+      drives.disks.map(async (each) => {
+        const [bus, bytes] = [busOf(each), bytesOf(each)];
+        return {
+          ...(await locate(volumeOf(each), each.place)),
+          label: each.key,
+          described: bytes ? { bytes, step: SIZE_STEP } : undefined,
+          controller:
+            bus === "scsi" ? (SCSI[get("scsihw") ?? "lsi"] ?? "scsi") : (bus as Controller),
+        };
+      }),
     ),
-    ports: nics.map(({ key, options }) => {
-      const given = get(key.replace("net", "ipconfig"))?.options;
-      return {
-        network: [options.bridge ?? "default", options.tag].filter(Boolean).join("."),
-        mac: Object.values(options)
-          .find((each) => /^(\w\w:){5}\w\w$/.test(each ?? ""))
-          ?.toLowerCase(),
-        addresses: [given?.ip, given?.ip6]
-          .map((each) => each?.split("/")[0] ?? "")
-          .filter((each) => net.isIP(each)),
-      };
-    }),
-    properties: {
-      ...(isScsi && hasVirtio && { hw_disk_bus: "scsi", hw_scsi_model: "virtio-scsi" }),
-      ...((machine?.options.type ?? machine?.value)?.includes("q35") && { hw_machine_type: "q35" }),
-    },
-    blockers: Object.entries(BLOCKERS).flatMap(([pattern, what]) =>
-      like(new RegExp(pattern))
-        .filter(({ options, value }) => (options.host ?? value) !== "spice")
-        .map(({ key }) => `${what} ${key}`),
-    ),
-    notes: nics.some(({ options }) => options.trunks)
-      ? ["its VLAN trunk doesn't move. Create a trunk in Neutron afterwards"]
-      : [],
+    cards: like(settings, /^net\d+$/).map((each) => cardOf(each, settings)),
+    facts: [
+      ...drives.facts,
+      ...firmware.facts,
+      ...[...settings.values()].flatMap(factsOf),
+      ...repeated.map(({ key }): Fact => ({ kind: "repeated", what: key })),
+      ...others.flatMap(sectionFacts),
+    ],
   };
+}
+
+export async function fromProxmox(file: string): Promise<Machine> {
+  const text = readText(file);
+  const detached = sectionsOf(text, file)[0]
+    .settings.filter(({ key }) => key.startsWith("unused"))
+    .map(volumeOf);
+  const machine = await readProxmox(text, file, async (volume, place) =>
+    measured(await findVolume(path.dirname(file), volume, place, detached)),
+  );
+  return { ...machine, proxmoxVm: Number(/^\d+$/.exec(path.parse(file).name)?.[0]) || undefined };
 }

@@ -71,7 +71,7 @@ const NOTES = {
   uefi: "UEFI's variables stay behind, such as boot entries and its own keys",
   unknown: "the import doesn't know %. Check whether the server works without",
   unknownSystem:
-    "its source doesn't name its system. If that is neither Linux nor Windows, set system to other, and convert and adjust to false. For Windows, set system to windows and adjust to false",
+    "its source doesn't name its system. If that is neither Linux nor Windows, set system to other, convert and adjust to false, and each disk's bus. For Windows, set system to windows and adjust to false",
   unplugged: "% was unplugged, so its port has enabled: false",
   volatile: "a disk discards its changes when the VM stops (%). The new volume keeps them",
   watchdog: "its watchdog doesn't move (%). Set hw_watchdog_action in the boot disk's properties",
