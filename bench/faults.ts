@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { type HostConfig, hostsWith } from "../components/config";
-import { table as markdownTable, withSections } from "../tools/architecture";
 import type { Guest, Guests } from "../components/access/guests";
 import { onHost } from "../components/access/ssh";
 import { eventually, type Json, OpenStack } from "../components/access/openstack";
@@ -28,6 +27,7 @@ import {
 } from "../test/support/lab";
 import { LONGEST_WAIT_SECONDS } from "./activities";
 import { type Action, COMMON, type Fault, faults, MIGRATED, shell } from "./fault-list";
+import { FAULT_TABLE, withRow } from "./fault-table";
 import { computeOnly, moveTo, spared } from "./placing";
 import { failoverClients, Pinger, stopWhenAllAnswer, WARM_UP_SECONDS, withServers } from "./watch";
 import { PACKAGE } from "../components/util/paths";
@@ -37,7 +37,7 @@ import { PACKAGE } from "../components/util/paths";
  * write to the database, send messages, ping a server and write to a volume. A round ends when every check is healthy again. After three
  * minutes, the benchmark undoes a fault that is still there, which counts as a person's repair. Ten minutes later, it fails.
  *
- *   npm run bench:faults -- [--stack dev] [--rounds 1] [--only REGEX] [--write]      --write: docs/faults.md, by the lab's timers
+ *   npm run bench:faults -- [--stack dev] [--rounds 1] [--only REGEX] [--write]      --write: bench/faults.tsv
  */
 
 const WINDOW_SECONDS = 30;
@@ -327,29 +327,17 @@ function summary({ name }: Fault, rounds: readonly Round[]): string[] {
   ];
 }
 
-/** In place of the fault's former row, so that a run of some faults keeps the others. After the common ones, the longest outage comes first. */
+/** In place of the fault's former row, so that a run of some faults keeps the others. */
 function write({ cloud }: Lab, row: readonly string[]): void {
-  const file = path.join(PACKAGE, "docs/faults.md");
-  const document = fs.readFileSync(file, "utf8");
-  const name = cloud.lab.serverTimers ? "faults-servers" : "faults";
-  const [, section] = document.split(new RegExp(`<!-- (?:generated|end): ${name} -->`));
-  const former = [...section!.matchAll(/^\| (.*) \|$/gm)].map(([, cells]) => cells!.split(" | "));
   const commit = execFileSync("git", ["rev-parse", "--short", "HEAD"], {
     cwd: PACKAGE,
     encoding: "utf8",
   }).trim();
-  console.log(`measured at ${commit}: note that in bench/README.md`);
   const machine = `${os.availableParallelism()} × ${os.cpus()[0]?.model ?? "?"}`;
-  const rows = new Map(
-    [...former.slice(2), [...row, "next", machine]].map((cells) => [cells[0], cells]),
-  );
-  const outage = (cells: readonly string[]): number => parseFloat(cells[1]!);
-  const rank = ([name]: readonly string[]): number => [...COMMON, name].indexOf(name);
-  const faults = markdownTable(
-    [...HEADS, "version", "machine"],
-    [...rows.values()].sort((a, b) => rank(a) - rank(b) || outage(b) - outage(a)),
-  );
-  fs.writeFileSync(file, withSections(document, { [name]: faults }));
+  const timers = cloud.lab.serverTimers ? "servers" : "lab";
+  const text = fs.readFileSync(FAULT_TABLE, "utf8");
+  fs.writeFileSync(FAULT_TABLE, withRow(text, [timers, ...row, "next", machine, commit], COMMON));
+  if (timers === "servers") console.log("to update docs/faults.md: npm run docs");
 }
 
 program(main);

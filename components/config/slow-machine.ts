@@ -1,7 +1,7 @@
 import { scryptSync } from "node:crypto";
 import * as os from "node:os";
 
-/** On a Xeon of 2 GHz, the sample takes 44 ms, and a lab with the usual timers takes 1.4 cores at rest (docs/benchmarks.md). */
+/** On a Xeon of 2 GHz, the sample takes 44 ms, and a lab with the usual timers takes 1.4 cores at rest (bench/figures.tsv). */
 const CORES_PER_MS = 1.4 / 44;
 /** What a deployment needs beside that. Chosen. */
 const SPARE_CORES = 1.25;

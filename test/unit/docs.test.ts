@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { FAULT_TABLE, faultsOfServers, withRow } from "../../bench/fault-table";
 import { PROXIED, type Service } from "../../components/core/service";
 import { alertsOf } from "../../components/operations/prometheus/rules";
 import { BUILT_IN } from "../../components/services";
@@ -93,6 +94,22 @@ test("docs/advisories.md lists those of advisories.toml", (t) => {
   isCurrent(t, file, withSections(read(file), advisoryTables()));
 });
 
+test("docs/faults.md has the measured faults with the timers of real servers", (t) => {
+  const file = "docs/faults.md";
+  const faults = faultsOfServers(fs.readFileSync(FAULT_TABLE, "utf8"));
+  isCurrent(t, file, withSections(read(file), { faults }));
+});
+
+test("a measured fault replaces its row for the same timers, and common faults stay first", (t) => {
+  const text = (...rows: string[]): string =>
+    ["timers fault outage", ...rows, ""].join("\n").replaceAll(" ", "\t");
+  const before = text("servers rare 9.0", "lab common 1.0", "lab other 5.0", "lab rare 2.0");
+  t.is(
+    withRow(before, ["lab", "rare", "**7.0**"], ["common"]),
+    text("servers rare 9.0", "lab common 1.0", "lab rare 7.0", "lab other 5.0"),
+  );
+});
+
 test("docs/alerts.md describes the alerts", (t) => {
   const alerts = alertsOf(BUILT_IN.services).map(
     ({ cause, minutes, name, remedy, severity }) =>
@@ -181,7 +198,8 @@ test("anchors are those of headings, not of comments in code", (t) => {
 });
 
 test("links lead to files and headings that are there", (t) => {
-  const readmes = ["scripts/guest", "scripts/lab", "toolchain"].map((each) => `${each}/README.md`);
+  const folders = ["bench", "examples", "scripts/guest", "scripts/lab", "toolchain"];
+  const readmes = folders.map((each) => `${each}/README.md`);
   for (const document of [...documents, ...readmes]) {
     for (const [link, target, anchor] of read(document).matchAll(
       /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)]*))?\)/g,
