@@ -215,7 +215,8 @@ test("links lead to files and headings that are there", (t) => {
 test("files that are named are there", (t) => {
   const folders = "bench|cli|components|config|plan|docs|policy|scripts|test|tools|toolchain";
   const name = new RegExp(`\`((?:${folders})/[\\w./-]+|[\\w-]+\\.ts)\``, "g");
-  for (const document of documents) {
+  // It names former ones.
+  for (const document of documents.filter((each) => each !== "CHANGELOG.md")) {
     for (const [, file = ""] of read(document).matchAll(name)) {
       t.true(fs.existsSync(path.join(ROOT, file)), `${document}: ${file}`);
     }
