@@ -253,6 +253,18 @@ test.serial(
   },
 );
 
+test.serial("a server that powers itself off is no import", async (t) => {
+  const { plan, world } = await start(t);
+  world.onSay = (line) => {
+    if (line.endsWith("waiting for its system to start"))
+      world.cloud.one("servers", {}).status = "SHUTOFF";
+  };
+  await t.throwsAsync(world.run(plan), { message: /^web: it doesn't boot: it has stopped/ });
+  await t.throwsAsync(world.run(plan), {
+    message: /^web: expected the new server ACTIVE, got SHUTOFF/,
+  });
+});
+
 test.serial("the report names a new server that ignores the power button", async (t) => {
   const { plan, server, world } = await start(t);
   server.running = false;

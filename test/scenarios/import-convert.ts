@@ -4,8 +4,7 @@ import test from "ava";
 import { collect } from "../../components/util/process";
 import { converted, rawDisk } from "../import/support/world";
 import { run } from "../support/lab";
-import { ADDRESS, imported, killImport, newProject, planServer } from "./support/import";
-import { until } from "./support/lab";
+import { ADDRESS, killImport, newProject, planServer } from "./support/import";
 
 // A Debian without virtio drivers and with a static address boots only after its conversion. It takes half an hour without KVM.
 
@@ -45,15 +44,10 @@ for (const firmware of ["bios", "uefi"] as const)
         convert: false,
         firmware,
       });
-      await imported(t, `run ${plain.file} --yes`);
-      const { id } = (await guests.find("web"))!;
-      const console = (): Promise<string> =>
-        member.post("compute", `/servers/${id}/action`, "output", { "os-getConsoleOutput": {} });
-      await until(
-        "a failed boot",
-        async () => /Gave up waiting for root|No bootable option|Shell>/.test(await console()),
-        900,
-      );
+      const failed = await collect("./cloud", ["import", "run", plain.file, "--yes"], {
+        timeout: 1000 * HOURS,
+      });
+      t.regex(failed.stderr, /web: it doesn't boot: its console shows/, failed.stdout);
       await guests.remove("web");
       await member.removeAll("volumev3", "/volumes", "volumes", () => true);
       fs.rmSync(plain.file);

@@ -57,7 +57,8 @@ async function share(admin: OpenStack, network_id: string, target_tenant: string
   })) as [Neutron["networks"]];
   if (tags.includes(marked(target_tenant))) return;
   const rule = { object_type: "network", object_id, action: "access_as_shared", target_tenant };
-  if ((await neutron(admin, "rbac-policies", rule)).length === 0)
+  const there = await neutron(admin, "rbac-policies", { object_id, action: rule.action });
+  if (there.every((each) => each.target_tenant !== target_tenant))
     await admin.ask("POST", NETWORK, "/v2.0/rbac-policies", {
       rbac_policy: { ...rule, project_id },
     });
