@@ -107,10 +107,11 @@ test.serial("a site that has Ceph only in its overrides keeps it (slow)", async 
     "config/glance.conf":
       "[glance_store]\ndefault_store = rbd\nrbd_store_pool = a\nrbd_store_user = glance",
     "config/cinder.conf":
-      "[DEFAULT]\nenabled_backends = own\n[own]\nvolume_driver = cinder.volume.drivers.rbd.RBDDriver\nrbd_pool = b\nrbd_user = cinder",
+      "[DEFAULT]\nenabled_backends = own\n[own]\nvolume_driver = cinder.volume.drivers.rbd.RBDDriver\nrbd_pool = b\nrbd_user = cinder\nrbd_secret_uuid = {{ cinder_rbd_secret_uuid }}",
     "config/nova.conf": "[libvirt]\nimages_type = rbd\nimages_rbd_pool = c",
   });
   t.deepEqual(filledIn(site).ceph.external!.pools, { images: "a", volumes: "b", vms: "c" });
+  t.notRegex(site.marks, /template/);
 });
 
 test.serial(
@@ -229,12 +230,14 @@ test.serial("what means something else in the new cloud is marked (slow)", async
   const { marks, options } = await converted(t, "", {
     multinode: `${SMALL}[compute]\nctl1`,
     "config/nova.conf": "[DEFAULT]\nreserved_host_memory_mb = 65536",
+    "config/nova/cmp1/nova.conf": '[pci]\ndevice_spec = {"vendor_id": "10de"}',
   });
   t.like(options, {
     nova: { reservedHostMemoryMiB: 65536 },
     neutron: { nameservers: ["1.1.1.1", "8.8.8.8", "8.8.4.4"] },
   });
   t.regex(marks, /^nova.reservedHostMemoryMiB: CHECK: .* the other roles of ctl1 need/m);
+  t.regex(marks, /^services: CHECK: servers have PCI devices/m);
   t.regex(marks, /^neutron.nameservers: CHECK: kolla-ansible's default/m);
 });
 

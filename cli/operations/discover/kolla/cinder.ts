@@ -13,6 +13,10 @@ export const DRIVERS = {
   rbd: "cinder.volume.drivers.rbd.RBDDriver",
 };
 
+/** The options of a section that the stack file can have. */
+const OF_RBD = /^rbd_(?:ceph_conf|cluster_name|pool|user)$/;
+const OF_OTHERS = /^(?!volume_driver$)/;
+
 export interface Backend {
   /** Its section. */
   readonly name: string;
@@ -51,15 +55,22 @@ export function cinderOf(reading: Reading, settings: Settings, overrides: Overri
     const hosts = all.map(({ host }) => host);
     const builtIn = builtInsOf(settings, hosts).find((each) => each.name === name);
     const conf = volumeConf(hosts);
-    const driver = overrides.option(conf, name, "volume_driver");
+    const named = overrides.option(conf, name, "volume_driver");
+    const driver = named ? named.value : builtIn?.driver;
     return {
       name,
       isBuiltIn: builtIn !== undefined,
-      driver: driver ? driver.value : builtIn?.driver,
+      driver,
       from: [
-        ...new Set([all.flatMap(({ from }) => from), builtIn?.from, driver?.from].flat()),
+        ...new Set([all.flatMap(({ from }) => from), builtIn?.from, named?.from].flat()),
       ].filter((each) => each !== undefined),
-      options: optionsOf(overrides, conf, name, builtIn?.options ?? {}),
+      options: optionsOf(
+        overrides,
+        conf,
+        name,
+        builtIn?.options ?? {},
+        driver === DRIVERS.rbd ? OF_RBD : OF_OTHERS,
+      ),
       hosts,
     };
   });
@@ -101,15 +112,17 @@ function optionsOf(
   conf: Merged,
   section: string,
   builtIn: BuiltIn["options"],
+  needed: RegExp,
 ): Map<string, Found> {
   const sections = overrides.sections(conf);
   const names = ["backend_defaults", section].flatMap((each) => [...(sections.get(each) ?? [])]);
   const options = new Map<string, Found>();
   for (const name of new Set([...Object.keys(builtIn), ...names])) {
+    if (!needed.test(name)) continue;
     const found = Object.hasOwn(builtIn, name)
       ? overrides.over(builtIn[name]!, conf, section, name)
       : (overrides.option(conf, section, name) ?? overrides.option(conf, "backend_defaults", name));
-    if (found && name !== "volume_driver") options.set(name, found);
+    if (found) options.set(name, found);
   }
   return options;
 }

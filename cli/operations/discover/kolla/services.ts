@@ -35,6 +35,7 @@ export function describeServices(site: Site, hasVolumes: boolean): void {
   if (services.includes("octavia")) describeOctavia(site, services.includes("barbican"));
   if (services.includes("designate")) describeDesignate(site);
   describeNova(site);
+  doubtHardware(site);
   doubtLogins(site);
 }
 
@@ -127,6 +128,25 @@ function describeDesignate({ ledger, settings }: Site): void {
       "designate.nameserver",
       `zones have one name server here. Left out: ${names.slice(1).join(", ")}`,
     );
+}
+
+/** Servers that use these can't start in a cloud without them. */
+function doubtHardware({ ledger, overrides }: Site): void {
+  const options =
+    /^(?:pci\.(?:device_spec|passthrough_whitelist)|devices\.enabled_\w+|compute\.cpu_dedicated_set|DEFAULT\.(?:pci_passthrough_whitelist|vcpu_pin_set))$/;
+  const inputs = overrides.files.flatMap((file) =>
+    overrides
+      .partsOf(file)
+      .filter((option) => options.test(option))
+      .map((option) => overrides.inputOf(file, option)),
+  );
+  if (inputs.length > 0)
+    ledger
+      .from(...inputs)
+      .doubt(
+        "services",
+        "servers have PCI devices, GPUs or pinned CPUs. Write computeGroups for their hosts (docs/groups.md). Virtual GPUs are missing",
+      );
 }
 
 /** Without these, the users of the company can't log in. */
