@@ -183,6 +183,7 @@ ctl2 ansible_host=198.51.100.32 ansible_ssh_common_args='-J gate'
       "hosts[1].addresses.management",
       "hosts[2].name",
       "hosts[2].addresses.tunnel",
+      "firewall.operators",
       "physicalNetworks[0].interface",
       "providerNetworks",
       "glance.folder",

@@ -46,6 +46,13 @@ export function describe(
     propose(draft, machines, { roles: site.hosts.map(({ roles }) => roles), hints: hintsOf(site) });
     confirmInterfaces(site);
   } else describeFromFiles(draft, site);
+  // `--discover` may have guessed it. kolla-ansible has no such setting.
+  if (!draft.open.some(([option]) => option === "firewall.operators"))
+    draft.askLike(
+      "firewall.operators",
+      "[10.20.8.0/24]",
+      "the networks that you administer the cloud from. Only they will reach SSH",
+    );
   describeRoles(site);
   describeVips(site);
   describeNeutron(draft, site);
