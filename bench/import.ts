@@ -1,14 +1,11 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { type Ceph, cephOf, copyToCeph } from "../cli/operations/import/target/ceph";
-import { computeHost, converted, rawDisk } from "../test/import/support/world";
+import { cephOf, copyToCeph, openImage } from "../cli/operations/import/target/ceph";
+import { converted, rawDisk } from "../test/import/support/world";
 import { openHealthyLab } from "../test/support/lab";
 
-/**
- * The copy of `./cloud import` beside plain `qemu-img convert` on the compute host, into the lab's Ceph. With `--local`, both write to a file
- * of this machine, and no lab is needed.
- */
+/** The proven copy of `./cloud import` beside plain `qemu-img convert` on the compute host, into the lab's Ceph. */
 
 const [SIZE_MIB, DATA_MIB] = [8192, 1024];
 const ROUNDS = 3;
@@ -19,10 +16,8 @@ async function timed(work: () => unknown): Promise<number> {
   return (Date.now() - began) / 1000;
 }
 
-async function main(folder: string, isLocal: boolean): Promise<void> {
-  const ceph: Ceph = isLocal
-    ? computeHost(folder, "none")
-    : (await cephOf((await openHealthyLab()).cloud))!;
+async function main(folder: string): Promise<void> {
+  const ceph = (await cephOf((await openHealthyLab()).cloud))!;
   const onHost = (command: string, input: "ignore" | number = "ignore"): void => {
     execFileSync("ssh", ["-F", ceph.sshConfig, ceph.host.name, command], {
       stdio: [input, "ignore", "inherit"],
@@ -39,17 +34,17 @@ async function main(folder: string, isLocal: boolean): Promise<void> {
     "qcow2",
   );
   fs.rmSync(path.join(folder, "raw"));
-  const image = isLocal ? "volume" : "volumes/bench-import";
-  const [source, target] = isLocal
-    ? [file, path.join(folder, image)]
-    : ["/var/tmp/bench-import", `rbd:${image}:${ceph.options}`];
-  if (!isLocal) onHost(`cat >${source}`, fs.openSync(file, "r"));
+  const [source, target] = [
+    "/var/tmp/bench-import",
+    `rbd:volumes/bench-import:id=${ceph.user}:conf=${ceph.conf}`,
+  ];
+  onHost(`cat >${source}`, fs.openSync(file, "r"));
   const fresh = async (copy: () => unknown): Promise<number> => {
     onHost(`sync; qemu-img create -f raw ${target} ${SIZE_MIB}M`);
     try {
       return await timed(copy);
     } finally {
-      onHost(isLocal ? `rm ${target}` : `rbd --id cinder rm --no-progress ${image}`);
+      onHost("rbd --id cinder rm --no-progress volumes/bench-import");
     }
   };
   for (let round = 1; round <= ROUNDS; round++) {
@@ -61,17 +56,21 @@ async function main(folder: string, isLocal: boolean): Promise<void> {
         onHost(`qemu-img convert -n --target-is-zero -t none -O raw ${source} ${target}`);
       })) - login;
     const ours = await fresh(() =>
-      copyToCeph(ceph, { file, format: "qcow2" }, image, 0, () => Promise.resolve()),
+      copyToCeph(
+        { file, format: "qcow2" },
+        () => openImage(ceph, "volumes", "bench-import"),
+        "all",
+      ),
     );
     const speed = (seconds: number): string => `${Math.round(DATA_MIB / seconds)} MiB/s`;
     console.log(
       `round ${round}: qemu-img ${speed(plain)}, import ${speed(ours)}, ${Math.round((100 * plain) / ours)} %`,
     );
   }
-  if (!isLocal) onHost(`rm ${source}`);
+  onHost(`rm ${source}`);
 }
 
 const folder = fs.mkdtempSync("/var/tmp/bench-import-");
-void main(folder, process.argv.includes("--local")).finally(() => {
+void main(folder).finally(() => {
   fs.rmSync(folder, { recursive: true });
 });

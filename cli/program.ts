@@ -212,6 +212,11 @@ command("plan <source...>", "write a plan to review. It changes nothing", moving
     repeated,
   )
   .option("--network <name>", "the network of all ports (default: the name in the source)")
+  .option(
+    "--ceph-host <user@host>",
+    "for openstack:CLOUD, a host with its keys for Ceph. Disks are then copied while their servers run",
+  )
+  .option("--ssh-config <file>", "for SSH to the source (default: ~/.ssh/config)")
   .option("--thumbprint <sha256>", "of vSphere's certificate, if this machine doesn't trust its CA")
   .addHelpText(
     "after",

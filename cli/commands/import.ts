@@ -5,10 +5,10 @@ import * as path from "node:path";
 import { OpenStack } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/util/paths";
 import { plural, printable } from "../../components/util/text";
+import { type DraftOptions, draftPlan } from "../operations/import/draft";
 import { runExport } from "../operations/import/export";
 import { readPlan, writePlan } from "../operations/import/plan";
 import { type Request, runImport } from "../operations/import/run";
-import { describe, type PlanOptions } from "../operations/import/sources";
 import { cephOf } from "../operations/import/target/ceph";
 import { digest } from "../operations/import/tools";
 import { forThisStack, FOUND_PROBLEM, Problem } from "../outcome";
@@ -16,7 +16,7 @@ import { stackCloud } from "../project/stack";
 import { stackOutputs } from "../project/state";
 import { announce, confirm } from "../terminal";
 
-interface Options extends PlanOptions {
+interface Options extends DraftOptions {
   readonly check?: boolean;
   readonly output: string;
   readonly throughGlance?: boolean;
@@ -39,13 +39,17 @@ async function plan(options: Options, sources: readonly string[]): Promise<numbe
     throw new Error(
       `${output} exists, and may have your changes. Fix: delete it, or add --output FILE`,
     );
-  const draft = await describe(sources, options);
+  const draft = await draftPlan(sources, options, say);
   writePlan(output, draft);
   const servers = draft.projects!.flatMap((each) => each.servers ?? []);
   const blockers = servers.flatMap(({ blockers: own = [], name }) =>
     own.map((each) => `blocked: ${name!}: ${each}`),
   );
-  for (const line of [...draft.notes!.map((note) => `note: ${note}`), ...blockers]) say(line);
+  const outages = servers.flatMap(({ name, outage }) =>
+    outage ? `${name!}: outage: ${outage}` : [],
+  );
+  for (const line of [...outages, ...draft.notes!.map((note) => `note: ${note}`), ...blockers])
+    say(line);
   say(
     `${output} has ${plural(servers.length, "server")}. Review it, then: ./cloud import run ${output}`,
   );
@@ -74,9 +78,12 @@ async function requestOf(
 ): Promise<Request> {
   const read = readPlan(file);
   await lock(file);
+  // The checks of a cloud clone a volume there, and delete the clone.
+  const unchanged =
+    read.source.kind === "openstack" ? "no server was touched" : "nothing was changed";
   const approve = async (summary: readonly string[]): Promise<boolean> => {
     summary.forEach(say);
-    if (check) say("the checks have passed, and nothing was changed");
+    if (check) say(`the checks have passed, and ${unchanged}`);
     if (check ?? yes) return !check;
     if (
       await confirm(
@@ -86,7 +93,7 @@ async function requestOf(
       )
     )
       return true;
-    throw new Problem("nothing was changed");
+    throw new Problem(unchanged);
   };
   return { approve, folder: path.resolve(folder), plan: read, servers };
 }

@@ -94,6 +94,7 @@ test.serial(
       "research: server web, server db: the import leaves out aggregate_instance_extra_specs:rack of its flavor, so it may get any host",
       "research: server web: the import leaves out admin_pass of its metadata",
       "research: create its users and their roles yourself: user1",
+      "old has volumes in Ceph. For a short outage, write the plan with --ceph-host USER@HOST, and those disks are copied while their servers run",
     ]);
     t.notRegex(fs.readFileSync(world.at("import.yaml"), "utf8"), /secret|password/);
     await world.run(plan, { servers: ["db"] });
@@ -159,7 +160,7 @@ test.serial("it goes on after a lost answer to each kind of request, in both clo
 test.serial("a server that ran again is copied again", async (t) => {
   const { old, plan, world } = await start(t);
   const web = old.one("servers", { name: "web" });
-  world.cloud.losesAnswer = (request) => request.includes('-copied":"268435456');
+  world.cloud.losesAnswer = (request) => request.includes("os-set_bootable");
   await t.throwsAsync(world.run(plan, { servers: ["web"] }));
   world.cloud.losesAnswer = () => false;
   await old.admin.ask("POST", "compute", `/servers/${web.id}/action`, { "os-start": null });

@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from "ava";
 import * as yaml from "yaml";
 import { tryConverters } from "../../cli/operations/import/convert";
 import { scriptPath } from "../../components/util/paths";
-import { MIB, rawDisk, scratch, World } from "./support/world";
+import { rawDisk, scratch, World } from "./support/world";
 
 // The conversion, with stand-ins for virt-v2v and virt-customize, and the script that runs inside a server.
 
@@ -62,7 +62,7 @@ test.serial(
     converters(t);
     const { plan, raws, world } = await start(t);
     const before = raws.map((raw) => fs.readFileSync(raw));
-    world.cloud.losesAnswer = (request) => request.includes(`-copied":"${4 * MIB}`);
+    world.cloud.losesAnswer = (request) => request.includes("os-set_bootable");
     await t.throwsAsync(world.run(plan), { message: /the answer was lost/ });
     world.cloud.losesAnswer = () => false;
     await world.run(plan);

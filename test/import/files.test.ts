@@ -1,11 +1,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import * as path from "node:path";
 import test from "ava";
-import type { Plan } from "../../cli/operations/import/plan";
-import { eventually } from "../../components/access/openstack";
-import { converted, MIB, rawDisk, World } from "./support/world";
+import { type From, type Plan, readPlan, writePlan } from "../../cli/operations/import/plan";
+import { converted, MIB, rawDisk, scratch, World } from "./support/world";
 
 // Disk files become volumes and a server.
 
@@ -55,6 +53,7 @@ test.serial(
     t.deepEqual(cloud.changes, []);
     t.deepEqual(world.said, [
       "shop (a new project): 1 server (web), 0 other volumes and 0 images to import, with 2 GiB of disks",
+      "web: outage: about 2 minutes, for up to 2 GiB to copy at 100 MB/s and a restart",
     ]);
 
     await world.run(plan);
@@ -71,6 +70,10 @@ test.serial(
       hw_qemu_guest_agent: "yes",
     });
     t.true(cloud.holds("web-1", raws[1]!));
+    t.deepEqual(world.said.filter((line) => /^web-1: (not )?checked/.test(line)).slice(0, 2), [
+      "web-1: checked: its volume has the checksums of the file's data (2.0 MiB)",
+      "web-1: not checked: whether its file is complete and intact, because the plan has no checksum for it",
+    ]);
 
     cloud.changes.length = 0;
     for (const raw of raws) fs.rmSync(raw);
@@ -93,57 +96,127 @@ for (const [type, throughGlance] of [
       plan.projects[0]!.servers[0]!.disks[0]!.type = type;
       await world.run(plan, { throughGlance });
       t.true(world.said.includes("web-0: uploading"));
+      t.regex(world.said.join("\n"), /^web-0: not checked: Cinder's copy of that image/m);
       t.true(world.cloud.holds("web-0", raw));
       t.deepEqual([world.cloud.all("images"), fs.readdirSync(world.at("work"))], [[], []]);
     },
   );
 
-/** Kills an import of web.qcow2 when it has copied its first piece. */
+/** Kills an import of web.qcow2 before its last piece. */
 async function killed(world: World): Promise<{ plan: Plan; raw: string }> {
   const raw = rawDisk(world.at("original"), 1024, [0, 255, 256, 700, 1023]);
   const plan = await world.plan([converted(raw, world.at("web.qcow2"), "qcow2")]);
-  const args = [
-    world.cloud.url,
-    world.at("import.yaml"),
-    world.at("work"),
-    JSON.stringify(world.ceph),
-  ];
-  const child = spawn(
-    process.execPath,
-    ["--require=tsx/cjs", path.join(__dirname, "support/run.ts"), ...args],
-    { env: { ...process.env, TMPDIR: world.at("") }, stdio: ["ignore", "ignore", "inherit"] },
-  );
-  world.cloud.losesAnswer = (request) =>
-    request.includes('-copied":"268435456"') && child.kill("SIGKILL");
-  await once(child, "exit");
-  world.cloud.losesAnswer = () => false;
+  await world.killedAt(1000 * MIB);
   return { plan, raw };
 }
 
-test.serial(
-  "a killed import goes on where it ended, and leaves no qemu-nbd on the host",
-  async (t) => {
-    const world = await World.start(t);
-    const { plan, raw } = await killed(world);
-    t.false(world.cloud.all("servers").length > 0);
-    const inode = fs.statSync(world.cloud.volume("web-0")).ino;
-    await eventually(
-      "an unused volume",
-      60,
-      () =>
-        Promise.resolve(
-          !fs.readFileSync("/proc/locks", "utf8").includes(`:${inode} `) || undefined,
-        ),
-      50,
-    );
-    await world.run(plan);
-    t.true(world.said.includes("web-0: copying, from 0.25 GiB on"));
-    t.is(world.cloud.all("volumes").length, 1);
-    t.true(world.cloud.holds("web-0", raw));
-  },
-);
+test.serial("a killed import keeps what it has copied", async (t) => {
+  const world = await World.start(t);
+  const { plan, raw } = await killed(world);
+  t.false(world.cloud.all("servers").length > 0);
+  await world.run(plan);
+  t.regex(world.said.join("\n"), /^web-0: kept \d\.0 MiB of an earlier copy$/m);
+  t.is(world.cloud.all("volumes").length, 1);
+  t.true(world.cloud.holds("web-0", raw));
+});
 
-test.serial("it starts again if the disk has changed meanwhile", async (t) => {
+test.serial("a volume with other bytes than were sent gets no server", async (t) => {
+  const world = await World.start(t);
+  const plan = await world.plan([rawDisk(world.at("web.raw"), 8)]);
+  world.fault("corrupt", 7 * MIB);
+  await t.throwsAsync(world.run(plan), {
+    message: /^the copy of web-0 failed: the copy differs from its source/,
+  });
+  t.deepEqual(world.cloud.all("servers"), []);
+});
+
+test.serial("an image that Glance has stored wrongly gets no volume", async (t) => {
+  const world = await World.start(t);
+  const plan = await world.plan([rawDisk(world.at("web.raw"), 8)]);
+  world.cloud.losesAnswer = (request) => {
+    if (request.includes("/file")) world.cloud.one("images", {}).os_hash_value = "0";
+    return false;
+  };
+  await t.throwsAsync(world.run(plan, { throughGlance: true }), {
+    message: /Glance's image doesn't have its checksum/,
+  });
+  t.deepEqual([world.cloud.all("volumes"), world.cloud.all("images")], [[], []]);
+});
+
+test.serial("a file that changes during its copy gets no server", async (t) => {
+  const world = await World.start(t);
+  const plan = await world.plan([rawDisk(world.at("web.raw"), 8)]);
+  world.cloud.losesAnswer = (request) => {
+    if (request.startsWith("POST /volume/volumes ")) rawDisk(world.at("web.raw"), 8);
+    return false;
+  };
+  await t.throwsAsync(world.run(plan), { message: /^web-0 has changed during its copy/ });
+});
+
+for (const throughGlance of [false, true])
+  test.serial(
+    `a blank disk becomes an empty volume${throughGlance ? " without an image" : ""}`,
+    async (t) => {
+      const world = await World.start(t);
+      const { plan } = await twoDisks(world);
+      plan.projects[0]!.servers[0]!.disks[1]!.from = { blank: true };
+      await world.run(plan, { throughGlance });
+      t.true(world.cloud.holds("web-1", rawDisk(world.at("empty"), 1, [])));
+      t.deepEqual(
+        world.said.filter((line) => line.startsWith("web-1")),
+        ["web-1: checked: it is blank, as planned"],
+      );
+    },
+  );
+
+test("two disks of a plan never come from the same data", (t) => {
+  const at = scratch(t);
+  const raw = rawDisk(at("a.raw"), 4);
+  fs.symlinkSync(raw, at("symbolic"));
+  fs.linkSync(raw, at("hard"));
+  fs.copyFileSync(converted(raw, at("b.vmdk"), "vmdk", "subformat=monolithicFlat"), at("c.vmdk"));
+  const read = (source: Plan["source"], ...places: readonly From[]) => {
+    const projects = places.map((from, i) => ({
+      name: `p${i}`,
+      volumes: [{ id: `d${i}`, name: "", sizeGiB: 1, from }],
+    }));
+    writePlan(at("plan.yaml"), { source, projects });
+    return () => readPlan(at("plan.yaml"));
+  };
+  const file = (name: string, more = {}): From => ({
+    file: name,
+    format: name.endsWith("vmdk") ? "vmdk" : "raw",
+    ...more,
+  });
+  const part = (offset: number): From => file("a.raw", { offset, bytes: 1024 });
+  const files = { kind: "files" } as const;
+  for (const attempt of [
+    () => read(files, file("a.raw"), file("./a.raw")),
+    () => read(files, file("a.raw"), file("symbolic")),
+    () => read(files, file("a.raw"), file("hard")),
+    () => read(files, file("b.vmdk"), file("c.vmdk")),
+    () => read(files, file("b.vmdk"), file("b-flat.vmdk", { format: "raw" })),
+    () => read(files, part(0), part(512)),
+    () =>
+      read(
+        { kind: "openstack", cloud: "c", file: "f" },
+        { kind: "volume", id: "ab" },
+        { kind: "volume", id: "AB" },
+      ),
+    () =>
+      read(
+        { kind: "proxmox", host: "h", user: "u" },
+        { vm: "1", volume: "s:d" },
+        { vm: "2", volume: "s:d" },
+      ),
+  ])
+    t.throws(attempt(), {
+      message: /projects\[1\]\.volumes\[0\]\.from: the disks d0 and d1 come from the same data/,
+    });
+  t.notThrows(read(files, part(0), part(1024), { blank: true }, { blank: true }));
+});
+
+test.serial("it keeps nothing of a disk that has changed meanwhile", async (t) => {
   const world = await World.start(t);
   const { plan, raw } = await killed(world);
   converted(rawDisk(raw, 1024, [1, 800]), world.at("web.qcow2"), "qcow2");
@@ -182,12 +255,12 @@ test.serial(
   },
 );
 
-test.serial("a host that can't open the volume is named, with QEMU's reason", async (t) => {
+test.serial("a host that can't open the volume is named, with Ceph's reason", async (t) => {
   const world = await World.start(t);
   Object.assign(world.ceph, { pools: { ceph: "missing" } });
   await t.throwsAsync(world.run(await world.plan([rawDisk(world.at("web.raw"), 8)])), {
     message:
-      /^cmp1 can't open missing\/volume-.*No such file or directory\. Fix: run the command again, or add --through-glance$/,
+      /^the copy of web-0 failed: cmp1: .*error opening pool 'missing'\)\. Fix: run the command again, or add --through-glance$/,
   });
 });
 
@@ -201,8 +274,16 @@ for (const [what, change, message] of [
   ],
   [
     "a disk larger than its volume",
-    ({ disks }, { at }) => rawDisk(at(`${disks[0]!.name.slice(0, 3)}.raw`), 1025, []),
+    ({ disks }, { at }) => {
+      delete disks[0]!.sourceBytes;
+      rawDisk(at("web.raw"), 1025, []);
+    },
     /^web-0: expected at most 1 GiB.*Fix: set its sizeGiB to 2$/,
+  ],
+  [
+    "a disk of another size than its source describes",
+    ({ disks }) => (disks[1]!.sourceBytes = 9 * MIB),
+    /^web-1: expected 9437184 bytes as its source describes it, got 8388608 in .*data\.raw\. Fix/,
   ],
   ["an unknown flavor", (server) => (server.flavor = "huge"), /^web: there is no flavor huge/],
   [

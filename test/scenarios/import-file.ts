@@ -32,7 +32,7 @@ test.serial("a killed import goes on, and its volumes have the files' bytes", as
   const { file, floating } = await planServer(t, place, disks, 192, {});
 
   await killImport(file, /web-1: copied 0\.25 GiB/);
-  t.regex(await imported(t, `run ${file} --yes`), /^web-1: copying, from 0\.\d+ GiB on$/m);
+  t.regex(await imported(t, `run ${file} --yes`), /^web-1: kept .* of an earlier copy$/m);
 
   const rbd = async (volume: string, command: string): Promise<string> => {
     const { id } = (await volumesOf(await site.admin(), member.projectId)).find(

@@ -54,7 +54,7 @@ interface Job {
 
 async function run(to: WritableBlocks, jobs: readonly Job[], progress?: Progress): Promise<Copied> {
   const total = lengthOf(jobs.flatMap(({ extents }) => extents));
-  let [proven, sent] = [0, 0];
+  let [done, proven, sent] = [0, 0, 0];
 
   async function copy({ extents, from, has }: Job): Promise<void> {
     const sums = () => Promise.all([from.checksum(extents), to.checksum(extents)]);
@@ -62,7 +62,9 @@ async function run(to: WritableBlocks, jobs: readonly Job[], progress?: Progress
     if (expected === undefined || expected !== got) {
       const whole = await from.read(extents);
       const [parts, data] = has === "zeros" ? withoutZeros(extents, whole) : [extents, whole];
-      if (data.length > 0) await to.write(parts, data);
+      // A hole that the source can't name, as in a device or a VHDX file.
+      if (data.length === 0) return;
+      await to.write(parts, data);
       sent += whole.length;
       [expected, got] = await sums();
     }
@@ -71,7 +73,6 @@ async function run(to: WritableBlocks, jobs: readonly Job[], progress?: Progress
         `the copy differs from its source after byte ${extents[0]![0]}: expected the checksum ${expected.slice(0, 16)}, got ${got.slice(0, 16)}`,
       );
     proven += lengthOf(extents);
-    progress?.(proven, total);
   }
 
   // An error in one loop closes the generator, which ends the others.
@@ -81,7 +82,11 @@ async function run(to: WritableBlocks, jobs: readonly Job[], progress?: Progress
         yield { ...job, extents };
   })();
   const loops = Array.from({ length: AT_ONCE }, async () => {
-    for (const job of queue) await copy(job);
+    for (const job of queue) {
+      await copy(job);
+      done += lengthOf(job.extents);
+      progress?.(done, total);
+    }
   });
   await Promise.allSettled(loops);
   await Promise.all(loops);

@@ -186,15 +186,19 @@ export async function sizeOf({ overlay: _, ...disk }: LocalDisk): Promise<number
 /** @returns what it could not check. @throws Error if something on this machine can write to it. */
 export const checkUnused = (disk: DiskFile): string[] => filesOf(disk).flatMap(checkNoWriter);
 
-export async function hasChecksum(
+export async function checksumOf(
   { bytes = Infinity, file, offset: start = 0 }: Place,
-  checksum: string,
-): Promise<boolean> {
-  const [algorithm, expected] = checksum.split(":");
-  const hash = createHash(algorithm!);
+  algorithm: string,
+): Promise<string> {
+  const hash = createHash(algorithm);
   await pipeline(
     fs.createReadStream(file, { start, end: start + bytes - 1, highWaterMark: HEAD_BYTES }),
     hash,
   );
-  return hash.digest("hex") === expected;
+  return hash.digest("hex");
+}
+
+export async function hasChecksum(place: Place, checksum: string): Promise<boolean> {
+  const [algorithm, expected] = checksum.split(":");
+  return (await checksumOf(place, algorithm!)) === expected;
 }

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { hasChecksum } from "./disk";
 import { type DiskFile, FORMATS } from "./plan";
+import { checked, type Proof, unchecked } from "./proof";
 import { gib, MIB, type Say } from "./tools";
 
 /** A folder of downloaded disks, each named ID@VERSION.FORMAT. */
@@ -17,6 +18,7 @@ export interface Remote {
 
 /** Chosen: a few seconds of work to repeat, and few waits for the disk. */
 const SAVE_BYTES = 512 * MIB;
+const MIRROR = "mirror";
 const ZEROS = Buffer.alloc(MIB);
 
 /** A complete export has it beside its disks. */
@@ -45,6 +47,50 @@ export class Downloads {
     for (const name of fs.existsSync(this.folder) ? fs.readdirSync(this.folder) : [])
       if (name.startsWith(`${id}@`) && !name.startsWith(`${id}@${except ?? ""}.`))
         fs.rmSync(path.join(this.folder, name));
+  }
+
+  blank(id: string, version: string, bytes: number): DiskFile {
+    const file = this.path(id, version, "raw");
+    fs.writeFileSync(file, "", { mode: 0o600 });
+    fs.truncateSync(file, bytes);
+    return { file, format: "raw" };
+  }
+
+  /** A raw file to copy blocks into. It has what an earlier copy has left. */
+  mirror(id: string, bytes: number): string {
+    const file = this.path(id, MIRROR, "part");
+    for (const name of fs.readdirSync(this.folder))
+      if (name.startsWith(`${id}@`) && name.endsWith(".raw"))
+        fs.renameSync(path.join(this.folder, name), file);
+    this.remove(id, MIRROR);
+    fs.appendFileSync(file, "", { mode: 0o600 });
+    fs.truncateSync(file, bytes);
+    return file;
+  }
+
+  /** Makes it the download of that version. */
+  keepMirror(id: string, version: string, proof: Proof): void {
+    this.keep(this.path(id, MIRROR, "part"), id, version, "raw", proof);
+  }
+
+  private keep(
+    part: string,
+    id: string,
+    version: string,
+    format: DiskFile["format"],
+    proof: Proof,
+  ): DiskFile {
+    const file = this.path(id, version, format);
+    fs.writeFileSync(this.path(id, version, "proof"), JSON.stringify(proof), { flush: true });
+    fs.renameSync(part, file);
+    return { file, format };
+  }
+
+  proof(id: string, version: string): Proof {
+    const file = this.path(id, version, "proof");
+    return fs.existsSync(file)
+      ? (JSON.parse(fs.readFileSync(file, "utf8")) as Proof)
+      : unchecked("its download, because the record of its checksum is gone");
   }
 
   /** Goes on where an earlier download ended. Zeros take no space. */
@@ -99,8 +145,9 @@ export class Downloads {
       throw new Error(
         `the download of ${name} differs from its checksum. Fix: run the command again`,
       );
-    const file = this.path(id, version, remote.format);
-    fs.renameSync(part, file);
-    return { file, format: remote.format };
+    const proof = remote.checksum
+      ? checked("its download has the checksum that the source gave")
+      : unchecked("its download, beyond its size, because the source gives no checksum");
+    return this.keep(part, id, version, remote.format, proof);
   }
 }

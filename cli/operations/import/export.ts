@@ -1,18 +1,19 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { plural } from "../../../components/util/text";
+import { copyBlockwise, type Destination, isBlockwise } from "./blockwise";
+import { checksumOf } from "./disk";
 import { Downloads, exportedPlan } from "./download";
 import { chosen, type Disk, type Image, type Project, type Server, writePlan } from "./plan";
+import { report } from "./proof";
 import type { Request } from "./run";
 import { Source } from "./source";
 import { portsOf } from "./target/addresses";
 import { need, type Say } from "./tools";
 
 /** Saves a plan's data in a folder, with a plan that needs nothing else. */
-export async function runExport(
-  { approve, folder, plan, servers: names }: Request,
-  say: Say,
-): Promise<void> {
+export async function runExport(request: Request, say: Say): Promise<void> {
+  const { folder, plan } = request;
   if (plan.source.kind === "files")
     throw new Error("this plan's disks are files already. Fix: use ./cloud import run");
   const result = exportedPlan(folder);
@@ -21,6 +22,17 @@ export async function runExport(
       `${result} exists, so this export is complete. Fix: choose another folder, or delete that file`,
     );
   const source = new Source(plan.source, new Downloads(folder, say), say);
+  try {
+    await carryOut(source, request);
+  } finally {
+    await source.close();
+  }
+}
+
+async function carryOut(
+  source: Source,
+  { approve, folder, plan, servers: names }: Request,
+): Promise<void> {
   const { projects } = chosen(plan, names);
   need("prlimit", "qemu-img");
   await source.check(
@@ -29,15 +41,30 @@ export async function runExport(
   );
   const summary = ({ images, name, servers, volumes }: Project): string =>
     `${name}: ${plural(servers.length, "server")}, ${plural(volumes.length, "other volume")} and ${plural(images.length, "image")} to export`;
-  if (!(await approve(projects.map(summary)))) return;
+  const outages = projects.flatMap(({ servers }) =>
+    servers.map(({ name }) => `${name}: outage: from its export until its import`),
+  );
+  if (!(await approve([...projects.map(summary), ...outages]))) return;
 
+  const notes = [...plan.notes];
   async function save<T extends Disk | Image>(items: readonly T[], server?: Server): Promise<T[]> {
-    const saved: T[] = [];
-    for (const item of items) {
-      const { file, format } = await (await source.data(item, server)).open();
-      saved.push({ ...item, from: { file: path.relative(folder, file), format } });
-    }
-    return saved;
+    const destinations: Destination[] = [];
+    for (const disk of items)
+      if ("sizeGiB" in disk && (await isBlockwise(source, disk)))
+        destinations.push({ disk, toFile: true });
+    await copyBlockwise(source, destinations, server);
+    if (server) await source.stop(server);
+    return Array.fromAsync(items, async (item) => {
+      if ("blank" in item.from) return item;
+      const data = await source.data(item, server);
+      const { file, ...place } = await data.open();
+      const proof = await data.confirm();
+      report(source.say, item.name, proof);
+      notes.push(...proof.unchecked.map((line) => `${item.name}: not checked: ${line}`));
+      // The files may travel before they are imported.
+      const checksum = place.checksum ?? `sha256:${await checksumOf({ ...place, file }, "sha256")}`;
+      return { ...item, from: { ...place, file: path.relative(folder, file), checksum } };
+    });
   }
 
   const saved: Project[] = [];
@@ -47,10 +74,8 @@ export async function runExport(
       await save(project.volumes),
       [] as Server[],
     ];
-    for (const server of project.servers) {
-      await source.stop(server);
+    for (const server of project.servers)
       servers.push({ ...server, disks: await save(server.disks, server) });
-    }
     // The servers that come later keep their addresses.
     const whole = plan.projects[i]!;
     const later = portsOf(
@@ -73,6 +98,6 @@ export async function runExport(
     });
   }
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writePlan(result, { ...plan, source: { kind: "files" }, projects: saved });
-  say(`the export is complete. Next: ./cloud import run ${result}`);
+  writePlan(exportedPlan(folder), { ...plan, source: { kind: "files" }, notes, projects: saved });
+  source.say(`the export is complete. Next: ./cloud import run ${exportedPlan(folder)}`);
 }

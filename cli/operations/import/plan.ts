@@ -8,6 +8,7 @@ import { printable } from "../../../components/util/text";
 import { checkStructure, linesOf } from "../../../components/config/yaml";
 import { LIMITS } from "../../../components/config/limits";
 import { writePrivate } from "../../../components/util/files";
+import { Claims } from "./distinct";
 import { type Disk, type Image, type Project, resources } from "./schema/resources";
 import { kindOf, source } from "./schema/source";
 import { list, text } from "./schema/values";
@@ -55,6 +56,8 @@ function* contradictions({ flavors, projects, source }: Plan): Generator<Mistake
   ): Generator<Mistake> {
     for (const [i, item] of items.entries()) {
       yield* unique("data", item.id, [...at, i, "id"]);
+      if ("blank" in item.from && !("sizeGiB" in item))
+        yield [[...at, i, "from"], "expected an image's data, got a blank disk"];
       const kind = kindOf(item.from);
       if (kind && kind !== source.kind)
         yield [
@@ -77,6 +80,22 @@ function* contradictions({ flavors, projects, source }: Plan): Generator<Mistake
       yield* copied(disks, [...at, "disks"]);
       if (disks.length + blockers.length === 0) yield [at, "expected a disk, got none"];
     }
+  }
+}
+
+/** A blocked server isn't copied, and sharing a disk may be its blocker. */
+function* sharedData({ projects }: Plan): Generator<Mistake> {
+  const claims = new Claims();
+  function* own(disks: readonly Disk[], at: readonly PropertyKey[]): Generator<Mistake> {
+    for (const [i, { from, id }] of disks.entries()) {
+      const other = claims.add(from, id);
+      if (other) yield [[...at, i, "from"], `the disks ${other} and ${id} come from the same data`];
+    }
+  }
+  for (const [p, { servers, volumes }] of projects.entries()) {
+    for (const [s, { blockers, disks }] of servers.entries())
+      if (blockers.length === 0) yield* own(disks, ["projects", p, "servers", s, "disks"]);
+    yield* own(volumes, ["projects", p, "volumes"]);
   }
 }
 
@@ -113,9 +132,10 @@ export function readPlan(name: string): Plan {
         : [issue.path, issue.message],
     );
   }
-  for (const mistake of contradictions(data)) refuse(mistake);
   for (const item of data.projects.flatMap(contents))
     if ("file" in item.from) item.from.file = path.resolve(path.dirname(name), item.from.file);
+  for (const mistake of contradictions(data)) refuse(mistake);
+  for (const mistake of sharedData(data)) refuse(mistake);
   return data;
 }
 

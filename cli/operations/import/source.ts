@@ -1,11 +1,15 @@
 import { randomUUID } from "node:crypto";
 import * as fs from "node:fs";
+import type { Blocks, LiveDisk } from "../blocks/disk";
 import { convert, isConverted } from "./convert";
 import { checkUnused, filesOf, hasChecksum, type LocalDisk, sizeOf } from "./disk";
 import type { Downloads } from "./download";
 import type { Disk, DiskFile, Image, Plan, Server } from "./plan";
+import { checked, joined, type Proof, unchecked } from "./proof";
+import { kindOf } from "./schema/source";
 import { openStackRemote } from "./sources/openstack/remote";
 import { checkVmOff } from "./sources/proxmox-host/local";
+import { proxmoxRemote } from "./sources/proxmox-host/remote";
 import type { RemoteSource } from "./sources/remote";
 import { vSphereRemote } from "./sources/vsphere";
 import { digest, GIB, gib, type Say } from "./tools";
@@ -14,17 +18,37 @@ import { digest, GIB, gib, type Say } from "./tools";
 
 /** What a volume is to hold. */
 export interface Data {
-  /** Changes with the data, so that no copy goes on with other bytes than it began with. */
+  /** Changes with the data. */
   readonly version: string;
+  /** The same, before any conversion. */
+  readonly sourceVersion: string;
   readonly open: () => Promise<LocalDisk>;
+  /** For after the copy: what shows that the file had the source's data. @throws Error if the source has changed. */
+  readonly confirm: () => Promise<Proof>;
 }
 
-async function checkSize(disk: Disk, file: DiskFile): Promise<void> {
-  const bytes = await sizeOf(file);
-  if (bytes > disk.sizeGiB * GIB)
+const SECTOR = 512;
+
+export function checkSize(
+  { name, sizeGiB, sourceBytes }: Disk,
+  bytes: number,
+  where: string,
+): void {
+  // QEMU rounds a size up to sectors.
+  if (sourceBytes && Math.ceil(sourceBytes / SECTOR) !== Math.ceil(bytes / SECTOR))
     throw new Error(
-      `${disk.name}: expected at most ${disk.sizeGiB} GiB, got ${gib(bytes)} in ${file.file}. Fix: set its sizeGiB to ${Math.ceil(bytes / GIB)}`,
+      `${name}: expected ${sourceBytes} bytes as its source describes it, got ${bytes} in ${where}. Fix: make sure that it is the right disk and complete, and write the plan again`,
     );
+  if (bytes > sizeGiB * GIB)
+    throw new Error(
+      `${name}: expected at most ${sizeGiB} GiB, got ${gib(bytes)} in ${where}. Fix: set its sizeGiB to ${Math.ceil(bytes / GIB)}`,
+    );
+}
+
+export function openRemote(origin: Plan["source"], say: Say): Promise<RemoteSource> {
+  if (origin.kind === "files") throw new Error("a plan of files has no other source");
+  if (origin.kind === "proxmox") return Promise.resolve(proxmoxRemote(origin, say));
+  return origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin, say);
 }
 
 export class Source {
@@ -32,34 +56,30 @@ export class Source {
 
   constructor(
     private readonly origin: Plan["source"],
-    private readonly downloads: Downloads,
-    private readonly say: Say,
+    readonly downloads: Downloads,
+    readonly say: Say,
   ) {}
 
   /** An import that is finished doesn't need its source. */
   private remote(): Promise<RemoteSource> {
-    const { origin } = this;
-    if (origin.kind === "files") throw new Error("a plan of files has no other source");
-    if (origin.kind === "proxmox")
-      throw new Error("a Proxmox host is no source yet. Fix: name its VMID.conf");
-    return (this.opened ??=
-      origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin, this.say));
+    return (this.opened ??= openRemote(this.origin, this.say));
   }
 
-  /** Changes nothing. @throws Error if a server or a file isn't ready to be copied. */
+  /** Changes no server and no disk. @throws Error if a server or a file isn't ready to be copied. */
   async check(servers: readonly Server[], others: readonly (Disk | Image)[]): Promise<void> {
     for (const server of servers) await checkVmOff(server);
-    for (const item of [...servers.flatMap(({ disks }) => disks), ...others]) {
+    const items = [...servers.flatMap(({ disks }) => disks), ...others];
+    for (const item of items) {
       const { from } = item;
       if (!("file" in from)) continue;
       checkUnused(from);
-      if ("sizeGiB" in item) await checkSize(item, from);
+      if ("sizeGiB" in item) checkSize(item, await sizeOf(from), from.file);
       if (from.checksum && !(await hasChecksum(from, from.checksum)))
         throw new Error(
           `${from.file}: ${item.name} differs from its checksum. Fix: copy the file again`,
         );
     }
-    if (this.origin.kind !== "files" && servers.length + others.length > 0)
+    if (this.origin.kind !== "files" && items.length > 0)
       await (await this.remote()).check(servers, others);
   }
 
@@ -68,35 +88,97 @@ export class Source {
     if (this.origin.kind !== "files") await (await this.remote()).stop(server, this.say);
   }
 
+  /** If it can be copied while its server runs. */
+  async live(disk: Disk): Promise<LiveDisk | undefined> {
+    return kindOf(disk.from) && (await this.remote()).live?.(disk);
+  }
+
+  /** If it can be read in any order while its server is off. */
+  async opener(disk: Disk): Promise<(() => Promise<Blocks>) | undefined> {
+    const blocks = kindOf(disk.from) && (await this.remote()).blocks;
+    return blocks && (() => blocks(disk));
+  }
+
+  /** Removes what a copy has needed at the source. */
+  async release(item: Disk | Image): Promise<void> {
+    await (await this.remote()).release(item);
+  }
+
+  async version(item: Disk | Image, server?: Server): Promise<string> {
+    const { from } = item;
+    if ("blank" in from) return digest(from);
+    if (!("file" in from)) return digest(from, await (await this.remote()).version(item, server));
+    const stats = filesOf(from).map((file) => fs.statSync(file));
+    return digest(
+      from,
+      stats.map(({ mtimeMs, size }) => [mtimeMs, size]),
+    );
+  }
+
+  async checkUnchanged(
+    item: Disk | Image,
+    server: Server | undefined,
+    version: string,
+  ): Promise<void> {
+    if (version !== (await this.version(item, server)))
+      throw new Error(
+        `${item.name} has changed during its copy. Fix: leave the source alone, and run the command again`,
+      );
+  }
+
+  private async download(
+    item: Disk | Image,
+    server: Server | undefined,
+    version: string,
+  ): Promise<DiskFile> {
+    let file = this.downloads.find(item.id, version);
+    if (!file) {
+      const { offer } = await this.remote();
+      if (!offer)
+        throw new Error(
+          `${item.name}: ${this.downloads.folder} no longer has its copy. Fix: delete its volume, and run the command again`,
+        );
+      this.say(`${item.name}: downloading`);
+      file = await this.downloads.save(item, version, await offer(item, version));
+      await this.checkUnchanged(item, server, version);
+    }
+    await this.release(item);
+    if ("sizeGiB" in item) checkSize(item, await sizeOf(file), file.file);
+    return file;
+  }
+
   /** Its server has to be off. */
   async data(item: Disk | Image, server?: Server): Promise<Data> {
     const { from, id } = item;
-    if ("file" in from) {
-      checkUnused(from);
-      const stats = filesOf(from).map((file) => fs.statSync(file));
-      const version = digest(
-        from,
-        stats.map(({ mtimeMs, size }) => [mtimeMs, size]),
+    if ("file" in from) checkUnused(from);
+    const version = await this.version(item, server);
+    const versions = { version, sourceVersion: version };
+    if ("blank" in from)
+      return {
+        ...versions,
+        open: () =>
+          Promise.resolve(this.downloads.blank(id, version, (item as Disk).sizeGiB * GIB)),
+        confirm: () => Promise.resolve(checked()),
+      };
+    if (!("file" in from))
+      return {
+        ...versions,
+        open: () => this.download(item, server, version),
+        confirm: () => Promise.resolve(this.downloads.proof(id, version)),
+      };
+    const confirm = async (): Promise<Proof> => {
+      const open = [...checkUnused(from), ...(server ? await checkVmOff(server) : [])];
+      await this.checkUnchanged(item, server, version);
+      return joined(
+        from.checksum
+          ? checked("its file has the checksum in the plan")
+          : unchecked(
+              "whether its file is complete and intact, because the plan has no checksum for it",
+            ),
+        unchecked(...new Set(open)),
       );
-      return { version, open: () => Promise.resolve(from) };
-    }
-    const remote = await this.remote();
-    const version = digest(from, await remote.version(item, server));
-    const open = async (): Promise<DiskFile> => {
-      let file = this.downloads.find(id, version);
-      if (!file) {
-        this.say(`${item.name}: downloading`);
-        file = await this.downloads.save(item, version, await remote.offer!(item, version));
-        if (version !== digest(from, await remote.version(item, server)))
-          throw new Error(
-            `${item.name} has changed during its download. Fix: leave the source alone, and run the command again`,
-          );
-      }
-      await remote.release(item);
-      if ("sizeGiB" in item) await checkSize(item, file);
-      return file;
     };
-    return { version, open };
+    return { ...versions, open: () => Promise.resolve(from), confirm };
   }
 
   /** Shuts it down, and converts it if the plan says so. */
@@ -108,13 +190,15 @@ export class Source {
 
     const files: LocalDisk[] = [];
     for (const { open } of disks) files.push(await open());
-    const { adjust, convert: converts, firmware, ports } = server;
+    const { adjust, convert: converts, firmware, ports, publicKey, system } = server;
     const inputs = digest(
       disks.map(({ version }) => version),
       adjust,
       converts,
       firmware,
       ports,
+      publicKey,
+      system,
     );
     const key = `${server.id}-converted`;
     const overlays = files.map((_, i) => this.downloads.path(key, inputs, `${i}.overlay`));
@@ -128,6 +212,7 @@ export class Source {
     }
     const version = digest(inputs, fs.readFileSync(done, "utf8"));
     return files.map((file, i) => ({
+      ...disks[i]!,
       version,
       open: () => Promise.resolve({ ...file, overlay: overlays[i]! }),
     }));
@@ -137,5 +222,13 @@ export class Source {
   forget(...items: readonly { readonly id: string }[]): void {
     for (const { id } of items)
       for (const key of [id, `${id}-converted`]) this.downloads.remove(key);
+  }
+
+  /** Its failure spoils no copy. */
+  async close(): Promise<void> {
+    const remote = await this.opened?.catch(() => undefined);
+    await remote?.close?.().catch((error: unknown) => {
+      this.say(`note: ${(error as Error).message}`);
+    });
   }
 }

@@ -18,6 +18,9 @@ export const secondsFor = (bytes: number): number => 600 + Math.ceil(bytes / (2 
 
 export const gib = (bytes: number): string => `${(bytes / GIB).toFixed(2)} GiB`;
 
+export const amount = (bytes: number): string =>
+  bytes < GIB ? `${(bytes / MIB).toFixed(1)} MiB` : gib(bytes);
+
 export const digest = (...parts: readonly unknown[]): string =>
   createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 16);
 

@@ -1,14 +1,15 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
+import { type DraftOptions, draftPlan } from "../../../cli/operations/import/draft";
 import { type Plan, readPlan, writePlan } from "../../../cli/operations/import/plan";
 import { runImport } from "../../../cli/operations/import/run";
-import { describe, type PlanOptions } from "../../../cli/operations/import/sources";
 import type { Ceph } from "../../../cli/operations/import/target/ceph";
-import { type Json, OpenStack } from "../../../components/access/openstack";
+import { eventually, type Json, OpenStack } from "../../../components/access/openstack";
 import type { HostConfig } from "../../../components/config";
 import { sshd } from "../../ssh/support/sshd";
 import { Core, type Row } from "./cloud/core";
@@ -19,7 +20,7 @@ import { nova } from "./cloud/nova";
 import { quotas } from "./cloud/quotas";
 import { cinder, glance, volumeFile } from "./cloud/storage";
 
-/** A folder, stand-in clouds, and a compute host whose SSH server and qemu-nbd are real. */
+/** A folder, stand-in clouds, and a compute host whose SSH server is real. */
 
 export const MIB = 2 ** 20;
 
@@ -120,25 +121,15 @@ export class Cloud extends Core {
   }
 }
 
-/**
- * Its qemu-nbd takes a file in the folder for an image in Ceph.
- * @param cache QEMU's mode. Not every file system can do without one.
- */
-export function computeHost(folder: string, cache = "unsafe"): Ceph {
+/** Its Python takes the folders in this one for Ceph's pools. */
+export function computeHost(folder: string): Ceph {
   const at = (name: string): string => path.join(folder, "host", name);
   fs.mkdirSync(at("bin"), { recursive: true });
   // As root, sshd needs it.
   if (process.getuid!() === 0) fs.mkdirSync("/run/sshd", { recursive: true });
-  const real = execFileSync("sh", ["-c", "command -v qemu-nbd"], { encoding: "utf8" }).trim();
-  fs.writeFileSync(
-    at("bin/qemu-nbd"),
-    `#!/bin/bash
-[[ \${!#} =~ ^rbd:(.*):id=cinder:conf=/etc/ceph/ceph.conf$ ]] || exit 1
-words=("\${@:1:$#-1}")
-exec ${real} "\${words[@]/--cache=none/--cache=${cache}}" "${folder}/\${BASH_REMATCH[1]}"
-`,
-    { mode: 0o755 },
-  );
+  fs.writeFileSync(at("bin/sudo"), '#!/bin/sh\nshift\nexec "$@"\n', { mode: 0o755 });
+  for (const name of ["ceph.conf", "ceph.client.bad.keyring", "ceph.client.cinder.keyring"])
+    fs.writeFileSync(at(name), "");
   execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", at("key")]);
   const [key, authorized] = [
     fs.readFileSync(at("key"), "utf8"),
@@ -148,7 +139,11 @@ exec ${real} "\${words[@]/--cache=none/--cache=${cache}}" "${folder}/\${BASH_REM
     listen: "127.0.0.1",
     hostKey: key,
     authorized,
-    environment: `PATH=${at("bin")}:/usr/bin:/bin`,
+    environment: [
+      `PATH=${at("bin")}:/usr/bin:/bin`,
+      `PYTHONPATH=${path.join(__dirname, "ceph")} PYTHONDONTWRITEBYTECODE=1`,
+      `CEPH_FOLDER=${folder} CEPH_CONF=${at("ceph.conf")}`,
+    ].join(" "),
   });
   fs.writeFileSync(at("known"), `cmp1 ${authorized}`);
   fs.writeFileSync(
@@ -159,7 +154,8 @@ exec ${real} "\${words[@]/--cache=none/--cache=${cache}}" "${folder}/\${BASH_REM
   return {
     pools: { ceph: "volumes" },
     hasOthers: true,
-    options: "id=cinder:conf=/etc/ceph/ceph.conf",
+    conf: at("ceph.conf"),
+    user: "cinder",
     sshConfig: at("config"),
     host,
   };
@@ -183,8 +179,8 @@ export class World {
   }
 
   /** As the command writes it, and reads it again. */
-  async plan(sources: readonly string[], options: PlanOptions = {}): Promise<Plan> {
-    writePlan(this.at("import.yaml"), await describe(sources, options));
+  async plan(sources: readonly string[], options: DraftOptions = {}): Promise<Plan> {
+    writePlan(this.at("import.yaml"), await draftPlan(sources, options, this.say));
     return readPlan(this.at("import.yaml"));
   }
 
@@ -192,6 +188,42 @@ export class World {
     this.said.push(line);
     this.onSay?.(line);
   };
+
+  /** From this offset on, Ceph's writes go wrong. */
+  fault(kind: "corrupt" | "stall", offset: number): void {
+    fs.writeFileSync(path.join(this.cloud.folder, "fault"), `${kind} ${offset}`);
+  }
+
+  /** Runs the last plan in a process, and kills that when it writes to this offset of a volume. */
+  async killedAt(offset: number, before?: () => void): Promise<void> {
+    this.fault("stall", offset);
+    const args = [
+      this.cloud.url,
+      this.at("import.yaml"),
+      this.at("work"),
+      JSON.stringify(this.ceph),
+    ];
+    const child = spawn(
+      process.execPath,
+      ["--require=tsx/cjs", path.join(__dirname, "run.ts"), ...args],
+      {
+        stdio: ["ignore", "ignore", "inherit"],
+      },
+    );
+    const ended = once(child, "exit");
+    const isStalled = (): boolean => fs.existsSync(path.join(this.cloud.folder, "stalled"));
+    await eventually(
+      "a write",
+      300,
+      () => Promise.resolve(isStalled() || child.exitCode !== null || undefined),
+      50,
+    );
+    before?.();
+    child.kill("SIGKILL");
+    await ended;
+    fs.rmSync(path.join(this.cloud.folder, "stalled"));
+    fs.rmSync(path.join(this.cloud.folder, "fault"));
+  }
 
   run(
     plan: Plan,

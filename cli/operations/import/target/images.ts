@@ -1,10 +1,12 @@
 import * as fs from "node:fs";
 import type { Json, OpenStack } from "../../../../components/access/openstack";
 import { API_SECONDS, type ApiImage, discard, getImage, IMAGE, imagesOf, reaches } from "../api";
+import { hasChecksum } from "../disk";
 import type { Image } from "../plan";
+import { checked, joined, report } from "../proof";
 import type { Source } from "../source";
 import { MIB } from "../tools";
-import { marked, type Target, type Tenant } from "./target";
+import { marked, refuse, type Target, type Tenant } from "./target";
 
 /** An image's mark is a tag. Users' snapshots would inherit a property. */
 
@@ -35,7 +37,16 @@ export async function upload(
     "Content-Length": String(fs.statSync(file).size),
   };
   (await admin.imageData(id, headers, fs.createReadStream(file, { highWaterMark: MIB }))).resume();
-  await reaches(`the image ${id}`, ["active"], API_SECONDS, () => getImage(admin, id));
+  const { os_hash_algo: algorithm, os_hash_value: hash } = await reaches(
+    `the image ${id}`,
+    ["active"],
+    API_SECONDS,
+    () => getImage(admin, id),
+  );
+  if (!hash || !(await hasChecksum({ file }, `${algorithm!}:${hash}`))) {
+    await discard(admin, IMAGE, `/v2/images/${id}`);
+    refuse(file, "Glance's image doesn't have its checksum", "run the command again");
+  }
   return id;
 }
 
@@ -59,7 +70,9 @@ export async function importImage(
     tags,
     visibility,
   } = image;
-  const { file } = await (await source.data(image)).open();
+  const data = await source.data(image);
+  const { file } = await data.open();
+  const proof = await data.confirm();
   say(`${name}: uploading`);
   await upload(admin, tenant, id, file, {
     ...properties,
@@ -71,5 +84,6 @@ export async function importImage(
     min_disk: minDiskGiB,
     min_ram: minRamMiB,
   });
+  report(say, name, joined(proof, checked("Glance's image has the checksum of its file")));
   source.forget(image);
 }

@@ -13,7 +13,9 @@ import {
 } from "../api";
 import type { Server } from "../plan";
 import { lastPowerCut, stopServer } from "../power";
+import { report } from "../proof";
 import type { Source } from "../source";
+import { transfer } from "../transfer";
 import { portsOfServer } from "./addresses";
 import { awaitRest, watchBoot } from "./boot";
 import { bootProperties, mappingsOf, shutdownSecondsOf } from "./hardware";
@@ -22,7 +24,7 @@ import { refuse, type Target, type Tenant, UNFINISHED } from "./target";
 import { tryHardware } from "./trial";
 import { userDataOf } from "./user-data";
 import { verifyBoot, verifyRecords } from "./verify";
-import { findVolume, type Volumes } from "./volumes";
+import { findVolume, proofOf, type Volumes } from "./volumes";
 
 export const findServer = (there: readonly ApiServer[], { id }: Server): ApiServer | undefined =>
   there.find(({ metadata }) => metadata[MARK] === id);
@@ -40,12 +42,7 @@ export interface Workplace {
 }
 
 async function copy({ source, volumes }: Workplace, server: Server): Promise<string[]> {
-  const ids: string[] = [];
-  for (const [i, data] of (await source.disksOf(server)).entries()) {
-    const disk = server.disks[i]!;
-    ids.push(await volumes.ensure(disk, data));
-    if (!server.convert && !server.adjust) source.forget(disk);
-  }
+  const ids = await transfer(source, volumes, server.disks, server);
   await volumes.describe(ids[0]!, { bootable: true, properties: bootProperties(server) });
   return ids;
 }
@@ -149,8 +146,8 @@ async function finish(
   say(
     `${server.name}: imported as ${id}${addresses.length > 0 ? `, at ${addresses.join(", ")}` : ""}`,
   );
-  for (const line of checked) say(`${server.name}: checked: ${line}`);
-  for (const line of unchecked) say(`${server.name}: not checked: ${line}`);
+  report(say, server.name, { checked, unchecked });
+  for (const disk of server.disks) report(say, disk.name, proofOf(findVolume(volumes, disk)!));
 }
 
 /** Shuts it down, copies it and boots it, or goes on with that. */

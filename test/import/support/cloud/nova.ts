@@ -9,7 +9,8 @@ import { view } from "./views";
 const TASK = "OS-EXT-STS:task_state";
 
 /** The disk of a server that has booted from an image. */
-export const rootFile = (cloud: Core, { id }: Row): string => path.join(cloud.folder, "vms", id);
+export const rootFile = (cloud: Core, { id }: Row): string =>
+  path.join(cloud.folder, "vms", `${id}_disk`);
 
 /** @param user_id None for what Nova does by itself. */
 function note(cloud: Core, server: Row, action: string, user_id: string | null = "root"): Row {

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -33,6 +34,16 @@ export const addImage = (cloud: Core, fields: Json): Row =>
     ...fields,
   });
 
+function activate(cloud: Core, image: Row): void {
+  const data = fs.readFileSync(imageFile(cloud, image));
+  Object.assign(image, {
+    status: "active",
+    size: data.length,
+    os_hash_algo: "sha512",
+    os_hash_value: hash("sha512", data),
+  });
+}
+
 /** As Nova and Cinder do it, in the background. */
 export function imageFrom(cloud: Core, file: string, fields: Json, done: () => void): Row {
   const image = addImage(cloud, { container_format: "bare", ...fields });
@@ -46,7 +57,7 @@ export function imageFrom(cloud: Core, file: string, fields: Json, done: () => v
       file,
       imageFile(cloud, image),
     ]);
-    Object.assign(image, { status: "active", size: fs.statSync(imageFile(cloud, image)).size });
+    activate(cloud, image);
     done();
   });
   return image;
@@ -94,7 +105,7 @@ export function glance(cloud: Core): void {
     );
     must(image.status === "queued", 409, "Image status transition is not allowed");
     await pipeline(request, fs.createWriteStream(imageFile(cloud, image)));
-    Object.assign(image, { status: "active", size: fs.statSync(imageFile(cloud, image)).size });
+    activate(cloud, image);
   });
   cloud.on("GET /image/v2/images/*/file", async ({ ids: [id], request, response }) => {
     const image = cloud.one("images", id);
@@ -136,6 +147,9 @@ export function cinder(cloud: Core): void {
     ["encrypted", "ceph"],
   ])
     cloud.add("types", { name, extra_specs: { volume_backend_name: backend } });
+  cloud.on("GET /volume/scheduler-stats/get_pools", () => ({
+    pools: [{ name: "ctl1@ceph#ceph", capabilities: { storage_protocol: "ceph" } }],
+  }));
   cloud.on("GET /volume/types", () => ({ volume_types: cloud.all("types") }));
   cloud.on("GET /volume/types/default", () => ({ volume_type: cloud.all("types")[0] }));
   cloud.on("GET /volume/types/*/encryption", ({ ids: [id] }) =>

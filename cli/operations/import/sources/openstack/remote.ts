@@ -17,6 +17,7 @@ import type { Remote } from "../../download";
 import { type Disk, FORMATS } from "../../plan";
 import { GIB, type Say, secondsFor } from "../../tools";
 import type { RemoteSource } from "../remote";
+import { cephSource } from "./ceph";
 import { checkOldCloud } from "./check";
 import { cloneOf, placeOf, prefixOf } from "./copies";
 import { logIn, type Origin } from "./login";
@@ -92,10 +93,17 @@ async function imageOf(api: OpenStack, disk: Disk, name: string): Promise<ApiIma
 
 export async function openStackRemote(origin: Origin, say: Say): Promise<RemoteSource> {
   const api = await logIn(origin);
+  const ceph = cephSource(api, origin.ceph);
 
-  const old = { api, cloud: origin.cloud, say, isOffered: () => Promise.resolve(true) };
+  const old = {
+    api,
+    cloud: origin.cloud,
+    say,
+    isOffered: async (disk: Disk) => !(await ceph.live(disk)),
+  };
 
   return {
+    ...ceph,
     check: (servers, others) => checkOldCloud(old, servers, others),
     stop: (server) => shutDown(api, origin.cloud, server, say),
     async version(item, server) {
