@@ -3,7 +3,8 @@ import test from "ava";
 import { imagesOf, MARK, volumesOf } from "../../cli/operations/import/api";
 import { cloudFolder } from "../../components/util/paths";
 import { readNote, writeNote } from "../sites/support/site";
-import { imported, newProject, removeProject } from "./support/import";
+import { removeProject } from "../support/import";
+import { imported, newProject } from "./support/import";
 import { site } from "./support/lab";
 
 // A project with a server and a volume is exported, deleted and imported, and answers with its data.
@@ -43,7 +44,7 @@ test.serial(
       left.filter((each) => each.name?.startsWith(MARK)),
       [],
     );
-    await removeProject(name);
+    await removeProject(api, name);
 
     t.regex(
       await imported(t, `run ${at("saved/plan.yaml")} --yes`),

@@ -4,7 +4,8 @@ import test from "ava";
 import { collect } from "../../components/util/process";
 import { converted, rawDisk } from "../import/support/world";
 import { run } from "../support/lab";
-import { ADDRESS, killImport, newProject, planServer } from "./support/import";
+import { killImport } from "../support/import";
+import { ADDRESS, newProject, planServer } from "./support/import";
 
 // A Debian without virtio drivers and with a static address boots only after its conversion. It takes half an hour without KVM.
 

@@ -8,7 +8,8 @@ import { TEST_IMAGE } from "../../components/config/images";
 import { converted, MIB, rawDisk } from "../import/support/world";
 import { readNote } from "../sites/support/site";
 import { run } from "../support/lab";
-import { ADDRESS, imported, killImport, newProject, planServer } from "./support/import";
+import { killImport } from "../support/import";
+import { ADDRESS, imported, newProject, planServer } from "./support/import";
 import { CONTROLLERS, site } from "./support/lab";
 
 // Disk files become a server, although the import is killed halfway. Another one goes through Glance.
