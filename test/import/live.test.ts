@@ -261,3 +261,16 @@ test.serial("a wrong --ceph-host is refused with what to do", async (t) => {
       /^cmp1: found no RBD image: client\.bad: .*permission denied.* Fix: name a host of the old cloud/,
   });
 });
+
+test.serial("on a host of kolla-ansible, Ceph is read inside a container that runs", async (t) => {
+  const { plan, world } = await start(t);
+  const script = `#!/bin/sh
+case "$1 $4" in "inspect nova_compute") echo true ;; inspect*) echo false ;; esac
+[ "$1 $2 $3" = "exec -i nova_compute" ] || exit 0
+shift 3
+PATH=/usr/bin exec "$@"
+`;
+  fs.writeFileSync(world.at("old/host/bin/docker"), script, { mode: 0o755 });
+  fs.writeFileSync(world.at("old/host/bin/python3"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+  t.regex((await plan()).projects[0]!.servers[0]!.outage!, /the last changes/);
+});

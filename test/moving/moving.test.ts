@@ -48,7 +48,9 @@ const snapshots = async (): Promise<string> =>
 
 /** As a person would: the floating IP has to be in the new cloud's range. */
 async function plan(name: string, options = ""): Promise<string> {
-  const said = await printed(`import plan openstack:${old.stack} --project ${PROJECT} --output ${at(name)} ${options}`.trim());
+  const said = await printed(
+    `import plan openstack:${old.stack} --project ${PROJECT} --output ${at(name)} ${options}`.trim(),
+  );
   const written = readPlan(at(name));
   written.projects[0]!.servers[0]!.ports[0]!.floatingIps[0]!.address = FLOATING;
   writePlan(at(name), written);
@@ -64,7 +66,9 @@ async function move(t: ExecutionContext, name: string): Promise<string> {
     return times;
   });
   const [began, lines] = [Date.now(), [] as string[]];
-  const run = spawn("./cloud", ["import", "run", at(name), "--yes"], { stdio: ["ignore", "pipe", "inherit"] });
+  const run = spawn("./cloud", ["import", "run", at(name), "--yes"], {
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   run.stdout.on("data", (data: Buffer) => {
     for (const line of data.toString().trimEnd().split("\n")) {
       lines.push(line);
@@ -93,11 +97,16 @@ test.serial("the old one has a server that writes to a volume full of data", asy
   fs.mkdirSync(at(""));
   process.env.OS_CLIENT_CONFIG_FILE = path.join(cloudFolder(old.stack), "clouds.yaml");
   const api = await old.admin();
-  const member = await joinProject(api, await api.post<Thing>("identity", "/projects", "project", { project: { name: PROJECT } }));
+  const member = await joinProject(
+    api,
+    await api.post<Thing>("identity", "/projects", "project", { project: { name: PROJECT } }),
+  );
   guests = new Guests(member, PROJECT, at(""));
   await guests.prepare();
   server = await guests.boot("web");
-  const { id } = await member.post<Thing>("volumev3", "/volumes", "volume", { volume: { name: "data", size: DATA_GIB } });
+  const { id } = await member.post<Thing>("volumev3", "/volumes", "volume", {
+    volume: { name: "data", size: DATA_GIB },
+  });
   await guests.volumeIs(id, "available");
   // An emulated server would need an hour.
   for (let gib = 0; gib < DATA_GIB; gib++)
@@ -122,11 +131,17 @@ exec poweroff
 END
 setsid bash -c 'while sleep 1; do dd if=/dev/urandom of=${device} bs=4k count=1 seek=$((RANDOM * 64)) conv=fsync; done' </dev/null >/dev/null 2>&1 &`;
   await guests.ssh(server.floating, `sudo bash -ec ${quoted(writes)}`);
-  t.is(await old.on("one", `rbd du --format json volumes/volume-${id} | jq .images[0].used_size`), String(DATA_GIB * 2 ** 30));
+  t.is(
+    await old.on("one", `rbd du --format json volumes/volume-${id} | jq .images[0].used_size`),
+    String(DATA_GIB * 2 ** 30),
+  );
 });
 
 test.serial("a killed import leaves the server running, and no snapshot", async (t) => {
-  const said = await plan("short.yaml", `--ceph-host root@one --ssh-config ${sshConfig(old.stack)}`);
+  const said = await plan(
+    "short.yaml",
+    `--ceph-host root@one --ssh-config ${sshConfig(old.stack)}`,
+  );
   t.regex(said, /outage: about 2 minutes, for the last changes to copy/);
   await killImport(at("short.yaml"), /data: copied 0\.50 GiB/);
   await eventually("no snapshot", 120, async () => (await snapshots()) === "" || undefined);
@@ -142,9 +157,14 @@ test.serial("the project moves, and only the changes are copied after the shutdo
 
 test.serial("the old server starts again, and moves by a full copy", async (t) => {
   const { api, project } = await contents(next);
-  for (const [type, list] of [["compute", "servers"], ["volumev3", "volumes"]] as const)
+  for (const [type, list] of [
+    ["compute", "servers"],
+    ["volumev3", "volumes"],
+  ] as const)
     await api.removeAll(type, `/${list}`, list, () => true, `?all_tenants=1&project_id=${project}`);
-  await (await old.admin()).ask("POST", "compute", `/servers/${server.id}/action`, { "os-start": null });
+  await (
+    await old.admin()
+  ).ask("POST", "compute", `/servers/${server.id}/action`, { "os-start": null });
   await guests.isActive(server.id);
   await guests.reached(server);
   t.regex(await plan("full.yaml"), /^note: .* has volumes in Ceph\. For a short outage/m);

@@ -106,8 +106,8 @@ export async function copyAll(
   progress?: Progress,
 ): Promise<Copied> {
   checkRoom(from, to);
-  const [wanted, found] = await Promise.all([from.allocated(), to.allocated()]);
-  const [data, there] = [merged(wanted, SMALL_BYTES), merged(found)];
+  const [full, filled] = await Promise.all([from.allocated(), to.allocated()]);
+  const [data, there] = [merged(full, SMALL_BYTES), merged(filled)];
   const jobs: Job[] = [
     { from, extents: within(there, 0, from.bytes), has: "anything" },
     { from: empty, extents: within(there, from.bytes, to.bytes), has: "anything" },
