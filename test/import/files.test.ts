@@ -10,6 +10,7 @@ import { converted, MIB, rawDisk, scratch, World } from "./support/world";
 for (const [file, format, ...options] of [
   ["web.qcow2", "qcow2"],
   ["web.img", "raw"],
+  ["web 3.vmdk", "vmdk", "subformat=streamOptimized"],
   ["web.vhdx", "vhdx"],
   ["web.vmdk", "vmdk", "subformat=monolithicFlat"],
   ["web 2.vmdk", "vmdk", "subformat=twoGbMaxExtentSparse"],

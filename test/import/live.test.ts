@@ -274,3 +274,14 @@ PATH=/usr/bin exec "$@"
   fs.writeFileSync(world.at("old/host/bin/python3"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
   t.regex((await plan()).projects[0]!.servers[0]!.outage!, /the last changes/);
 });
+
+test.serial("a volume that gets attached during its copy is refused", async (t) => {
+  const { old, plan, web, world } = await start(t);
+  const spare = addVolume(old, { name: "spare", project_id: "admin", size: 1 });
+  const planned = await plan();
+  world.cloud.losesAnswer = (request) => {
+    if (request.includes('"spare"')) spare.attachments = [{ server_id: web.id }];
+    return false;
+  };
+  await t.throwsAsync(world.run(planned), { message: /^spare is attached to a server in old now/ });
+});

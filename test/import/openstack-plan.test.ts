@@ -128,7 +128,7 @@ test.serial("the root device decides which disk boots, and not the image", async
     ["boot"],
   );
   old.one("attachments", { server: db.id }).device = "/dev/vdb";
-  db.image = "";
+  Object.assign(db, { image: "" });
   t.regex(
     (await plan(world)).projects[0]!.servers[1]!.blockers.join(),
     /no volume is at its root device/,

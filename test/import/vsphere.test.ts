@@ -130,7 +130,7 @@ test.serial("a VM of vSphere is shut down and imported", async (t) => {
   t.false((await world.plan([`${source}/web`], { thumbprint })).projects[0]!.servers[0]!.running);
 
   // A download that ends early goes on from there.
-  const offered = await direct.offer(disk, "1");
+  const offered = await direct.offer!(disk, "1");
   const [downloads, whole, offsets] = [
     new Downloads(world.at("again"), world.say),
     fs.readFileSync(flat),

@@ -80,6 +80,11 @@ function entryOf({ cloud, file }: Origin): z.output<typeof entry> {
   );
 }
 
+/** A command may log in several times. */
+const answers = new Map<string, Promise<string>>();
+const askOnce = (question: string): Promise<string> =>
+  answers.getOrInsertComputed(question, async () => askSecret(question));
+
 export async function logIn(origin: Origin): Promise<OpenStack> {
   const { auth, cacert, interface: vip, region_name: region } = entryOf(origin);
   const domain = (id = "default", name = auth.domain_name): { id: string } | { name: string } =>
@@ -96,7 +101,7 @@ export async function logIn(origin: Origin): Promise<OpenStack> {
       password:
         auth.password ??
         process.env.OS_PASSWORD ??
-        (await askSecret(`Password of ${auth.username} at ${origin.cloud}:`)),
+        (await askOnce(`Password of ${auth.username} at ${origin.cloud}:`)),
       project: auth.project_name ?? "",
       domain: "name" in own ? own.name : own,
       scope: auth.project_id

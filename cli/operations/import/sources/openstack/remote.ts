@@ -109,7 +109,13 @@ export async function openStackRemote(origin: Origin, say: Say): Promise<RemoteS
     async version(item, server) {
       const { id, kind } = placeOf(item);
       if (kind === "image") return id;
-      if (!server) return String((await getVolume(api, id)).updated_at);
+      if (!server) {
+        const { attachments, updated_at } = await getVolume(api, id);
+        if (attachments.length === 0) return String(updated_at);
+        throw new Error(
+          `${item.name} is attached to a server in ${origin.cloud} now. Fix: detach it, or write the plan again`,
+        );
+      }
       // These are what a start or a change of its disks leaves.
       return (
         (await actionsOf(api, server.id)).find(({ action }) =>
