@@ -25,7 +25,7 @@ import sushy
 from sushy import exceptions
 
 # A BMC that is in its self-test, or still ejects, refuses a change for a while.
-BUSY = ("UnableToModifyDuringSystemPOST", "system is in POST", "InvalidOperationForSystemState", "SYS518", "MaxVirtualMediaConnection")
+BUSY = ("UnableToModifyDuringSystemPOST", "system is in POST", "InvalidOperationForSystemState", "MaxVirtualMediaConnection")
 NO_LICENCE = "expected virtual media, got a BMC without the licence for it. Fix: add the licence, or mount the file of --iso by hand"
 NO_MEDIA = (
     "expected a virtual CD drive, got a BMC that offers none. "
@@ -41,6 +41,24 @@ def is_about_licence(error: Exception) -> bool:
     return any(word in str(error).lower() for word in ("licens", "licenc"))
 
 
+def waiting(get: Callable[..., Any], seconds: float) -> Callable[..., Any]:
+    """sushy doesn't wait for a BMC that isn't ready. All requests share the time: a server that is off may never get ready."""
+
+    def get_when_ready(*arguments: Any, **options: Any) -> Any:
+        nonlocal seconds
+        while True:
+            began = time.monotonic()
+            try:
+                return get(*arguments, **options)
+            except exceptions.HTTPError as error:
+                if not hardware.is_not_ready(error) or seconds <= 0:
+                    raise
+            time.sleep(2)
+            seconds -= time.monotonic() - began
+
+    return get_when_ready
+
+
 class Server:
     def __init__(self, request: dict[str, Any], verify: str | bool) -> None:
         self.seconds: float = request["seconds"]
@@ -49,6 +67,7 @@ class Server:
         connector = sushy.connector.Connector(
             request["url"], verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10
         )
+        connector.get = waiting(connector.get, self.seconds / 5)
         # sushy has no option for a fingerprint. urllib3 compares it after the handshake, before it sends anything.
         adapters = connector._session.adapters
         del adapters["http://"]
@@ -67,7 +86,7 @@ class Server:
                 change()
                 return
             except exceptions.HTTPError as error:
-                is_busy = error.status_code in (409, 500, 503) or any(each in str(error) for each in BUSY)
+                is_busy = error.status_code in (409, 500, 503) or any(each in str(error) for each in BUSY + hardware.NOT_READY)
                 if not is_busy or is_about_licence(error) or time.monotonic() > end:
                     raise
                 time.sleep(3)
@@ -197,6 +216,8 @@ def explained(error: Exception, user: str) -> str:
                 "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"
             )
         return "expected an answer by Redfish, got none. Fix: check the BMC's address, and that this machine reaches it"
+    if hardware.is_not_ready(error):
+        return "expected a BMC that is ready, got one that is still starting or collecting its inventory. Fix: try again in a few minutes"
     return f"{error}. Fix: see the BMC's log, and update its firmware"
 
 

@@ -1,11 +1,19 @@
 """What a BMC tells of its server. BMCs leave out much, and so does the answer."""
 
 import re
+from collections.abc import Callable
 from typing import Any
 
 from sushy import exceptions
 
 Json = dict[str, Any]
+
+# Of iLO, iDRAC and the standard, while the BMC starts or collects its inventory.
+NOT_READY = ("ResourceNotReady", "SWC0700", "SYS518", "ServiceTemporarilyUnavailable")
+
+
+def is_not_ready(error: Exception) -> bool:
+    return any(each in str(error) for each in NOT_READY)
 
 
 def identity(system: Any) -> Json:
@@ -21,13 +29,23 @@ def identity(system: Any) -> Json:
 
 def parts(system: Any) -> Json:
     summary = system.json.get("ProcessorSummary") or {}
-    threads = sum(number(each.json.get("TotalThreads")) for each in members(system, "processors"))
+    threads = sum(number(each.json.get("TotalThreads")) for each in whole(lambda: members(system, "processors")))
     return {
         "processors": number(summary.get("LogicalProcessorCount")) or threads,
         "memoryGiB": number((system.json.get("MemorySummary") or {}).get("TotalSystemMemoryGiB")),
-        "ports": ports(system),
-        "disks": disks(system),
+        "ports": whole(lambda: ports(system)),
+        "disks": whole(lambda: disks(system)),
     }
+
+
+def whole(read: Callable[[], list[Any]]) -> list[Any]:
+    """All or nothing. With half of the disks, another would become the system disk, or a member of a RAID would pass for a disk."""
+    try:
+        return read()
+    except exceptions.HTTPError as error:
+        if is_not_ready(error):
+            return []
+        raise
 
 
 def number(value: Any) -> int:
@@ -43,7 +61,9 @@ def members(owner: Any, collection: str) -> list[Any]:
     try:
         found = getattr(owner, collection)
         return found if isinstance(found, list) else list(found.get_members())
-    except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError, exceptions.ServerSideError):
+    except (exceptions.MissingAttributeError, exceptions.ResourceNotFoundError, exceptions.ServerSideError) as error:
+        if is_not_ready(error):
+            raise
         return []
 
 

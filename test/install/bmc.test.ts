@@ -5,9 +5,11 @@ import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { Draft } from "../../cli/operations/discover/draft";
 import { askBmcs, bmcsAmong, pinned, proposeEmpty } from "../../cli/operations/discover/empty";
-import { hasSerial, Redfish } from "../../cli/operations/install/bmc";
+import { type Hardware, hasSerial, Redfish } from "../../cli/operations/install/bmc";
 import { MediaServer, type Offer } from "../../cli/operations/install/serve";
 import { redfishFacts } from "../../components/guards/precheck/bmcs";
+import { scriptPath } from "../../components/util/paths";
+import { collect } from "../../components/util/process";
 import { optionsOf, parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { temporaryFolder } from "../unit/support/runner";
 import {
@@ -305,6 +307,26 @@ test.serial(
     t.truthy(options.controllerSize);
   },
 );
+
+test.serial("discovery waits for an iLO that collects its inventory", async (t) => {
+  const bmc = await Bmc.start(t, { ...dell(1), notReady: { page: `${SYSTEM}/Storage`, times: 2 } });
+  t.is((await redfish(bmc).hardware()).disks.length, 3);
+});
+
+test.serial("a BMC that stays unready leaves all disks open, and only those", async (t) => {
+  const describe = async (page: string) => {
+    const { port } = await Bmc.start(t, { ...dell(1), notReady: { page, times: Infinity } });
+    const login = { url: `https://127.0.0.1:${port}`, user: USER, password: PASSWORD };
+    const request = { fingerprint: FINGERPRINT, verb: "describe", hardware: true, seconds: 1 };
+    const input = JSON.stringify({ ...login, ...request });
+    return collect(scriptPath("install/redfish"), [], { input });
+  };
+  for (const page of ["Storage", "Storage/1/Volumes", "Storage/1/Drives/n2"]) {
+    const { disks, ports } = JSON.parse((await describe(`${SYSTEM}/${page}`)).stdout) as Hardware;
+    t.deepEqual([disks.length, ports.length], [0, 3], page);
+  }
+  t.regex((await describe(SYSTEM)).stderr, /^expected a BMC that is ready, .* Fix: try again/);
+});
 
 test.serial(
   "what a BMC doesn't tell is left to the installer, and a server can't be named twice",

@@ -34,6 +34,8 @@ export interface Quirks {
   readonly withoutMode?: "refused" | "Legacy";
   /** So many changes of the boot source fail. */
   readonly inSelfTest?: number;
+  /** So many requests for that page fail, as on an iLO that collects its inventory. */
+  readonly notReady?: { readonly page: string; readonly times: number };
   readonly unlicensed?: "list" | "insert";
   readonly readOnly?: true;
   /** More pages, and more properties of the system. */
@@ -61,6 +63,13 @@ const refusal = (status: number, id: string, message: string, more = {}): Answer
   },
 ];
 
+/** Its only trace is the id: it has no message or severity of its own. */
+const NOT_READY = {
+  code: "iLO.0.10.ExtendedInfo",
+  message: "See the extended information.",
+  "@Message.ExtendedInfo": [{ MessageId: "iLO.2.30.ResourceNotReadyRetry" }],
+};
+
 export const CERTIFICATE = execFileSync(
   "openssl",
   "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bmc -addext subjectAltName=IP:127.0.0.1 -keyout - -out -".split(
@@ -86,6 +95,7 @@ export class Bmc {
     BootSourceOverrideTarget: "None",
   };
   private ejecting = 0;
+  private early = 0;
   private selfTest: number;
 
   private constructor(private readonly quirks: Quirks) {
@@ -132,6 +142,8 @@ export class Bmc {
       return refusal(401, "Base.1.4.NoValidSession", "No valid session.");
     if (path.startsWith(this.mediaPath) && this.quirks.unlicensed === "list")
       return refusal(403, "SMC.1.0.OemLicenseNotPassed", "Not licensed to perform this request.");
+    if (path === this.quirks.notReady?.page && this.early++ < this.quirks.notReady.times)
+      return [400, { error: NOT_READY }];
     if (method === "GET") {
       const page = this.pages()[path];
       return page
