@@ -400,6 +400,7 @@ function nova(
         status,
         image: { id: "debian" },
         flavor: { ephemeral: 0 },
+        "OS-EXT-SRV-ATTR:root_device_name": "/dev/vda",
         "OS-EXT-STS:power_state": status === "ACTIVE" ? 1 : 4,
         "OS-EXT-STS:task_state": null,
         "OS-EXT-STS:vm_state": status === "SHUTOFF" ? "stopped" : status.toLowerCase(),
@@ -425,6 +426,7 @@ case "$method $url" in
 "GET "*binary=nova-compute) cat $host/service $host/peers 2>/dev/null | jq -cs '{services: .}' ;;
 "GET "*os-services*) jq -c '{services: [.]}' $host/service 2>/dev/null || echo '{"services": []}' ;;
 "GET "*servers/detail*) cat $host/guests/* 2>/dev/null | jq -cs '{servers: .}' ;;
+"GET "*os-volume_attachments) id=\${url#*servers/}; cat $host/devices-\${id%/*} 2>/dev/null | jq -Rn '{volumeAttachments: [{device: inputs}]}' ;;
 "GET "*os-migrations*) echo '{"migrations": [{"id": 7, "status": "'"$(cat $host/migration 2>/dev/null || echo completed)"'"}, {"id": 3, "status": "completed"}]}' ;;
 "GET "*agents*) echo '{"agents": [{"id": "g1"}, {"id": "g2"}]}' ;;
 "GET "*os-hypervisors*) echo '{"hypervisors": [{"id": "h20", "service": {"host": "cmp20"}}, {"id": "h2", "host_ip": "address-of-cmp2", "service": {"host": "cmp2"}}]}' ;;
@@ -609,6 +611,21 @@ serial(
     ]);
   },
 );
+
+serial("a guest on a volume needs no disk in Ceph, also if it has an image's id", async (t) => {
+  const r = nova(t, [["a1", "ACTIVE"]]);
+  const service = { id: "s2", host: "cmp2", status: "disabled", state: "down", forced_down: true };
+  r.write("host/service", JSON.stringify(service));
+  r.write("host/peers", PEERS);
+  r.program("fping", "false");
+  r.program("rbd", "false");
+  const document = await novaStep(r, ["cmp1", "cmp3"]);
+  r.write("host/devices-a1", "/dev/vdb\n");
+  t.regex(said(await r.apply(document)), /expected the disk of server a1 in Ceph/);
+  r.write("host/devices-a1", "/dev/vdb\n/dev/vda\n");
+  t.regex(said(await r.apply(document)), /^changed: evacuated 1 servers of cmp2/);
+  t.deepEqual(r.read("host/asked").match(/POST.*/g), ['POST a1/action {"evacuate":{}} 2.94']);
+});
 
 // ---- What status reports ----------------------------------------------------------------------------------------
 

@@ -324,6 +324,13 @@ test("a server with a local disk waits for its host", async (t) => {
   t.regex(cloud.said, /server local stays: no other host has its disks/);
 });
 
+test("a server on a volume leaves a host with local disks, also if it has an image's id", async (t) => {
+  const details = { data: { devices: ["/dev/vdb"] }, root: { devices: ["/dev/vdb", "/dev/vda"] } };
+  const cloud = await afterDeath(t, details, { cmp1: "qcow2" });
+  t.is(cloud.read("actions"), "evacuate root");
+  t.regex(cloud.said, /server data stays: no other host has its disks/);
+});
+
 test("a server with a disk in Ceph goes to a host that uses the same pool", async (t) => {
   const cloud = await afterDeath(t, { one: {} }, { cmp2: "qcow2", cmp3: "rbd:fast", cmp5: "lvm" });
   t.is(cloud.read("servers/one"), "cmp4");

@@ -14,6 +14,7 @@ const server = (id: string, status: string, more = {}): object => ({
   ...{ id, status, image: { id: "debian" }, flavor: { ephemeral: 0 }, [HOST]: "cmp2" },
   "OS-EXT-STS:power_state": ["ACTIVE", "MIGRATING"].includes(status) ? 1 : 4,
   "OS-EXT-STS:task_state": null,
+  "OS-EXT-SRV-ATTR:root_device_name": "/dev/vda",
   ...more,
 });
 
@@ -118,6 +119,14 @@ test("a server with a local disk tries each host of its kind, and no other", asy
   };
   t.is(await run("empty", more), "changed: moved a1");
   t.is(asked().at(-1), live("a1", '"cmp1"'));
+});
+
+test("a server on a volume goes to a host of any kind, also if it has an image's id", async (t) => {
+  const disks = ["rbd:vms", "qcow2", "rbd:vms"];
+  const data = await nova(t, [server("a1", "ACTIVE", { devices: ["/dev/vdb"] })]);
+  t.regex(await data.run("empty", { disks }), /disks like those of cmp2/);
+  const root = await nova(t, [server("a1", "ACTIVE", { devices: ["/dev/vda"] })]);
+  t.is(await root.run("empty", { disks }), "changed: disabled cmp2 in Nova, moved a1");
 });
 
 test("a drain waits for the migration of an interrupted run, and confirms it", async (t) => {

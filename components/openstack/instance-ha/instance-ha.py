@@ -97,10 +97,6 @@ def power(name, host, action, wanted=lambda: True):
     return False
 
 
-def only_volumes(server) -> bool:
-    return not server.image and not server.flavor.ephemeral
-
-
 def opted_out(server) -> bool:
     return server.metadata.get("HA_Enabled", "").lower() == "false"
 
@@ -108,8 +104,9 @@ def opted_out(server) -> bool:
 class Destinations:
     """Where the servers of a host can go. Nova would also choose a host that has just died, or one that doesn't see their disks."""
 
-    def __init__(self, source: str, services: dict, config: dict):
-        hosts, disks = config["hosts"], config["disks"]
+    def __init__(self, nova, source: str, config: dict):
+        self.nova = nova
+        services, hosts, disks = nova.services(), config["hosts"], config["disks"]
         cut = silent([host["storage"] for host in hosts.values()])
         self.offered = {name for name, each in services.items() if name != source and each.status == "enabled" and each.state == "up"}
         self.alive = self.offered - {name for name, host in hosts.items() if host["storage"] in cut}
@@ -117,7 +114,7 @@ class Destinations:
 
     def choose(self, server) -> dict | None:
         """The part of a request that names the host: empty if Nova may choose, None if there is no host."""
-        fit = self.alive if only_volumes(server) else self.alike
+        fit = self.alike if self.alike == self.alive or not self.nova.only_volumes(server) else self.alive
         if not fit:
             return None
         # If that one has no room, the next attempt may find another.
@@ -136,6 +133,17 @@ class Nova:
         """It would come back without its users' keys. The service amphora builds a new one instead."""
         return server.name.startswith("amphora-") and server.project_id == self.compute.get_project_id()
 
+    def only_volumes(self, server) -> bool:
+        """A server from the snapshot of one on a volume has an image too. Nova goes by its root device."""
+        if server.flavor.ephemeral or not server.image:
+            return not server.flavor.ephemeral
+        answer = self.compute.get(f"/servers/{server.id}/os-volume_attachments")
+        # Its owner has just deleted it.
+        if answer.status_code == 404:
+            return False
+        answer.raise_for_status()
+        return any(each.get("device") == server.root_device_name for each in answer.json()["volumeAttachments"] if each.get("device"))
+
     def services(self):
         return {service.host: service for service in self.compute.services(binary="nova-compute")}
 
@@ -153,7 +161,7 @@ class Nova:
 
     def migrate(self, host, config):
         """Nova moves the servers one after the other."""
-        destinations = Destinations(host, self.services(), config)
+        destinations = Destinations(self, host, config)
         for server in self.servers(host):
             if server.vm_state in ("active", "paused") and not (server.task_state or opted_out(server) or self.is_amphora(server)):
                 if (where := destinations.choose(server)) is None:
@@ -173,7 +181,7 @@ class Nova:
             return "Nova evacuates no server with a TPM"
         if server.task_state in ("deleting", "soft-deleting"):
             return "it is being deleted"
-        if not only_volumes(server) and not (disks[host].startswith("rbd:") and list(disks.values()).count(disks[host]) > 1):
+        if not (disks[host].startswith("rbd:") and list(disks.values()).count(disks[host]) > 1) and not self.only_volumes(server):
             return f"no other host has its disks ({disks[host]})"
         if (server.task_state or "").startswith("rebuild"):
             moves = self.compute.get(f"/os-migrations?instance_uuid={server.id}&migration_type=evacuation").json()["migrations"]
@@ -213,7 +221,7 @@ class Nova:
                     if not due:
                         asked[server.id] = time.monotonic()
                 if due:
-                    destinations = destinations or Destinations(host, self.services(), config)
+                    destinations = destinations or Destinations(self, host, config)
                     if (where := destinations.choose(server)) is not None:
                         asked[server.id] = time.monotonic()
                         self.act(host, server, {"evacuate": where}, "2.95" if server.id in stopped else "2.90")

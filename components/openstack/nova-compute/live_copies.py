@@ -12,7 +12,7 @@ from typing import Any
 
 import oslo_messaging
 from nova import conf, exception, objects, rpc, service
-from nova.compute import power_state
+from nova.compute import power_state, utils
 from nova.objects.base import NovaObjectSerializer
 from nova.volume import cinder
 
@@ -27,9 +27,14 @@ def runs(call: Callable[..., Any], context: Any, instance: Any) -> bool:
     return True
 
 
-def has_local_disks(instance: Any) -> bool:
+def only_volumes(context: Any, instance: Any) -> bool:
+    """An image's id proves nothing: a server from the snapshot of one on a volume has one too."""
+    return not instance.ephemeral_gb and bool(utils.is_volume_backed_instance(context, instance))
+
+
+def has_local_disks(context: Any, instance: Any) -> bool:
     """This host keeps disks as the server's host does: it is that host, or instance HA has chosen it for that."""
-    return bool(instance.image_ref or instance.ephemeral_gb) and conf.CONF.libvirt.images_type != "rbd"
+    return conf.CONF.libvirt.images_type != "rbd" and not only_volumes(context, instance)
 
 
 def forget_attachments(context: Any, instance: Any) -> None:
@@ -50,7 +55,7 @@ def end_copies(context: Any, instance: Any, *, is_evacuation: bool = False) -> N
             # Nova's own client wouldn't wait for the end.
             target = oslo_messaging.Target(topic="compute", server=host, version="6.0")
             call = rpc.get_client(target, serializer=NovaObjectSerializer()).call
-            if has_local_disks(instance) and runs(call, context, instance):
+            if has_local_disks(context, instance) and runs(call, context, instance):
                 raise exception.MigrationError(reason=f"it runs on {host}, which has newer disks")
             call(context, "rollback_live_migration_at_destination", instance=instance, destroy_disks=False, migrate_data=None)
             LOG.warning("Ended the copy of server %s that its live migration had left on %s", instance.uuid, host)

@@ -90,7 +90,7 @@ def refuse_other_disks(manager) -> None:
     def prepare_if_alike(context, image, instance, *more, **arguments):
         with open("/etc/nova/disks-by-host.json", encoding="utf-8") as file:
             disks = json.load(file)
-        if (instance.image_ref or instance.ephemeral_gb) and disks.get(instance.host) != disks.get(manager.host):
+        if disks.get(instance.host) != disks.get(manager.host) and not live_copies.only_volumes(context, instance):
             # Nova tries its next choice, or leaves the server as it is.
             raise exception.InstanceFaultRollback(exception.MigrationPreCheckError(reason="the new host keeps disks in another way"))
         return prepare(context, image, instance, *more, **arguments)

@@ -73,6 +73,13 @@ class Nova:
         """None if its owner has deleted it."""
         return next(iter(self.servers(f"uuid={uuid}")), None)
 
+    def only_volumes(self, server: Json) -> bool:
+        """A server from the snapshot of one on a volume has an image too. Nova goes by its root device."""
+        if server["flavor"]["ephemeral"] or not server["image"]:
+            return not server["flavor"]["ephemeral"]
+        attached = self.ask("GET", f"/servers/{server['id']}/os-volume_attachments")["volumeAttachments"]
+        return any(each["device"] == server["OS-EXT-SRV-ATTR:root_device_name"] for each in attached if each.get("device"))
+
     def migrations(self, query: str) -> list[Json]:
         return sorted(self.ask("GET", f"/os-migrations?{query}")["migrations"], key=lambda each: each["id"])
 
@@ -95,10 +102,6 @@ class Nova:
             if time.monotonic() > end:
                 raise Refusal(f"expected {what} within {self.seconds} s, got: {found}")
             time.sleep(2)
-
-
-def only_volumes(server: Json) -> bool:
-    return not server["image"] and not server["flavor"]["ephemeral"]
 
 
 def named(servers: list[Json]) -> str:
@@ -132,7 +135,7 @@ class Host:
         """The parts of a request that name a host. If hosts keep disks in different ways, Nova must not choose: a host that
         doesn't find the server's disk makes a new one from the image."""
         disks = self.nova.disks
-        if only_volumes(server) or len(set(disks.values())) == 1:
+        if len(set(disks.values())) == 1 or self.nova.only_volumes(server):
             return [{}]
         fit = [
             {"host": name}
@@ -222,7 +225,7 @@ class Host:
 
     def refuse_lossy_evacuation(self, servers: list[Json]) -> None:
         for each in servers:
-            if not self.nova.disks[self.name].startswith("rbd:") and not only_volumes(each):
+            if not self.nova.disks[self.name].startswith("rbd:") and not self.nova.only_volumes(each):
                 raise Refusal(
                     f"expected server {each['id']} to be able to migrate, because its disk is on {self.name}. "
                     f"Fix: start nova-compute there. If the server is in ERROR, run `openstack server stop {each['id']}`"

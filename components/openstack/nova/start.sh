@@ -32,7 +32,7 @@ delete() { api "$1" --max-time 60 --request DELETE --output /dev/null; }
 
 # servers_on HOST: one to a line.
 servers_on() {
-  api "$compute/servers/detail?all_tenants=1&host=$1" | jq -c '.servers[] | {id, image, ephemeral: .flavor.ephemeral,
+  api "$compute/servers/detail?all_tenants=1&host=$1" | jq -c '.servers[] | {id, image, ephemeral: .flavor.ephemeral, root: ."OS-EXT-SRV-ATTR:root_device_name",
     state: ."OS-EXT-STS:vm_state", task: (."OS-EXT-STS:task_state" // ""), power: ."OS-EXT-STS:power_state"}'
 }
 
@@ -68,7 +68,11 @@ is_closed() {
 destination() {
   local id disk pool
   id=$(jq -r .id <<<"$1")
-  disk=$(jq -r 'if .image != "" then "disk" elif .ephemeral > 0 then "disk.eph0" else "" end' <<<"$1")
+  # A server from the snapshot of one on a volume has an image too. Nova goes by its root device.
+  disk=$(api "$compute/servers/$id/os-volume_attachments" | jq -r --argjson server "$1" '.volumeAttachments as $attached |
+    if $server.image != "" and ($server.root | IN($attached[].device | values) | not) then "disk"
+    elif $server.ephemeral > 0 then "disk.eph0" else "" end') ||
+    fail "expected Nova to list the volumes of server $id, got no answer. Fix: run \`./cloud up\` again"
   [[ -n $disk ]] || {
     echo '{}'
     return

@@ -42,7 +42,10 @@ def request(path, method, **options):
     wanted = {{"host": HOST, "uuid": "id"}.get(key, key): value for key, value in parse_qsl(query) if key not in ("all_tenants", "binary")}
     kind, *rest = path.removeprefix("/").removeprefix("os-").split("/")
     status, text, body = 200, "", options["json"]
-    if method == "GET":
+    if rest[1:] == ["os-volume_attachments"]:
+        devices = next(each for each in nova[kind] if each["id"] == rest[0]).get("devices", [])
+        text = json.dumps({"volumeAttachments": [{"device": each} for each in devices]})
+    elif method == "GET":
         text = json.dumps({kind: [each for each in nova[kind] if wanted.items() <= each.items()]})
         if kind == "servers" and "id" in wanted:
             end_migrations()

@@ -26,6 +26,7 @@ DETAILS = loads(pathlib.Path(FOLDER, "details").read_text(encoding="utf-8"))
 def described(server, task):
     usual = {"metadata": {}, "vm_state": "active", "task_state": task, "power_state": 1, "image": {"id": "debian"}, "ephemeral": 0}
     found = types.SimpleNamespace(id=server, **{"name": server, "project_id": "a user's", **usual, **DETAILS.get(server, {})})
+    found.root_device_name = "/dev/vda"
     found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral, extra_specs=getattr(found, "extra_specs", {}))
     return found
 
@@ -52,8 +53,11 @@ class Compute:
         tasks = {server: "rebuild_spawning" for server, since in asked.items() if time.monotonic() < since + SLOW}
         return [described(server, tasks.get(server)) for server in found]
 
-    def get(self, _):
-        return types.SimpleNamespace(json=lambda: {"migrations": []})
+    def get(self, path):
+        found = {"migrations": []}
+        if path.endswith("/os-volume_attachments"):
+            found = {"volumeAttachments": [{"device": each} for each in DETAILS.get(path.split("/")[2], {}).get("devices", [])]}
+        return types.SimpleNamespace(json=lambda: found, status_code=200, raise_for_status=lambda: None)
 
     def move(self, server, host=None):
         host = host or next(name for name, service in SERVICES.items() if service.status == "enabled" and not service.is_forced_down)
