@@ -10,6 +10,8 @@ for (const [title, heardAfter, order, error] of [
   ["it waits for heartbeats after a new key", [90, 30], ["standby", "active"], /^$/],
   ["one that stays silent goes first", [NEVER, 0], ["active", "standby"], /^$/],
   ["a silent pair is left alone", [NEVER, NEVER], [], /^expected heartbeats .* web, got none/],
+  ["it waits for its owner's changes", [0, 0, 300], ["standby", "active"], /^$/],
+  ["refusals end it", [0, 0, NEVER], ["standby"], /^expected Octavia to replace .* within 1200 s/],
 ] as const) {
   test(`a roll of amphorae: ${title}`, (t) => {
     const { stderr, stdout } = spawnSync(

@@ -1,4 +1,7 @@
-"""roll_pair.py ACTIVE STANDBY: roll.py's order for a pair whose heartbeats return after so many seconds. The clock is simulated."""
+"""roll_pair.py ACTIVE STANDBY [ACCEPTS]: roll.py's order for a pair whose heartbeats return after so many seconds.
+
+Octavia refuses failovers for ACCEPTS seconds. The clock is simulated.
+"""
 
 import sys
 from datetime import datetime
@@ -17,8 +20,8 @@ IMPORTS = [
 
 
 class Pair:
-    def __init__(self, active: int, standby: int) -> None:
-        self.now = 0
+    def __init__(self, active: int, standby: int, accepts: int = 0) -> None:
+        self.now, self.requests, self.accepts = 0, 0, accepts
         self.present = {"active": (OLD, active), "standby": (OLD, standby)}
 
     def monotonic(self) -> int:
@@ -36,8 +39,11 @@ class Pair:
     def has_room(self, _beside: object) -> bool:
         return True
 
-    def fail_over(self, path: str) -> bool:
-        name = path.rsplit("/", 1)[1]
+    def replace(self, _balancer: str, name: str) -> bool:
+        self.requests += 1
+        assert self.requests <= 1 + self.now, "more than one request in a second"
+        if self.now < self.accepts:
+            return False
         del self.present[name]
         self.present[f"new-{name}"] = (NEW, self.now + 20)
         return True

@@ -10,6 +10,7 @@ from octavia.db import api as database
 from oslo_config import cfg
 
 VIEWS = Path(__file__).with_name("amphorae.sql")
+REOPEN = "UPDATE load_balancer SET provisioning_status = 'ACTIVE' WHERE id = :id AND provisioning_status = 'ERROR'"
 
 
 class Cloud:
@@ -58,3 +59,8 @@ class Cloud:
         except exceptions.Conflict:
             return False
         return True
+
+    def replace(self, balancer: str, amphora: str) -> bool:
+        """In ERROR, Octavia only fails over all amphorae. That would put the one that works at risk, and need one more host."""
+        self.sql(REOPEN, id=balancer)
+        return self.fail_over(f"octavia/amphorae/{amphora}")

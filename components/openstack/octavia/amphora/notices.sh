@@ -7,7 +7,8 @@ has_vip || exit 0
 # Octavia renews a certificate 14 days before its end.
 sql "$(</usr/local/lib/openstack-ha/amphora/amphorae.sql)
   (SELECT CONCAT('the load balancer ', balancer, ' has ', live, ' of ', needed, ' amphorae at work. Fix: ', IF(live > 0,
-      'if no new one comes, see that a compute host has room for it, and read ./cloud logs $STEP_HOST amphora',
+      IF(state = 'ERROR', 'its last repair failed, and the next follows ten minutes later. Read ./cloud logs HOST amphora of the controllers',
+        'if no new one comes, see that a compute host has room for it, and read ./cloud logs $STEP_HOST amphora'),
       CONCAT('if the network between the hosts works, run openstack loadbalancer failover ', balancer)))
     FROM degraded WHERE live < needed LIMIT 20)
   UNION ALL

@@ -35,7 +35,7 @@ def replace_partner(cloud: Cloud, live: Any, others: list[Any]) -> bool:
         # The new one inherits this role.
         change = "UPDATE amphora SET role = :role, status = IF(status = 'DELETED', 'ERROR', status) WHERE id = :id"
         cloud.sql(change, id=dead.id, role=OTHER_ROLE[live.role])
-        if cloud.fail_over(f"octavia/amphorae/{dead.id}"):
+        if cloud.replace(live.balancer, dead.id):
             print(f"replacing the amphora {dead.id} of the load balancer {live.balancer}")
             return True
     return False

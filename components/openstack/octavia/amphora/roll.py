@@ -22,13 +22,15 @@ from octavia.common import constants, utils
 from octavia.db import api as database
 from octavia.db import repositories
 
+PAUSE_SECONDS = 5
+
 
 def within(seconds: int, done: Callable[[], bool]) -> bool:
     end = time.monotonic() + seconds
     while not done():
         if time.monotonic() > end:
             return False
-        time.sleep(5)
+        time.sleep(PAUSE_SECONDS)
     return True
 
 
@@ -70,13 +72,18 @@ def replace(cloud: Cloud, balancer: str, since: datetime, seconds: int) -> None:
     rests()
     # After a new key, their heartbeats return one after the other. Only one that stays silent counts as dead, and goes first.
     within(heartbeat_seconds, all_are_live)
+    deadlines: dict[str, float] = {}
     while older := [each for each in cloud.amphorae(balancer) if each.created_at < since]:
         old = min(older, key=lambda each: (each.is_live, each.is_live and has_vip(each)))
         wait(heartbeat_seconds, partial(all_are_live, but=old.id), silent)
         if not cloud.has_room(cloud.amphorae(balancer)):
             sys.exit(f"the load balancer {balancer} needs a third compute host. Fix: activate one, then run `./cloud up` again")
-        print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
-        began = cloud.fail_over(f"octavia/amphorae/{old.id}")
+        if old.id not in deadlines:
+            print(f"replacing the amphora {old.id} of the load balancer {balancer}", flush=True)
+        if time.monotonic() > deadlines.setdefault(old.id, time.monotonic() + seconds):
+            sys.exit(f"expected Octavia to replace the amphora {old.id} within {seconds} s, got it still there. {logs}")
+        began = cloud.replace(balancer, old.id)
+        time.sleep(PAUSE_SECONDS)
         rests()
         if began and state() == "ERROR":
             sys.exit(f"expected a new amphora for the load balancer {balancer}, got ERROR. The others were left alone. {logs}")
