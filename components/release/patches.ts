@@ -3,7 +3,7 @@ import { scriptFile } from "../core/document";
 import { digest } from "../util/render";
 import { checksPatches, hasEnvironment } from "./environment";
 
-/** The patches that close advisories. The runner brings them to each host, and scripts/lib/sitecustomize.py loads those that a unit names. */
+/** The patches that close advisories, or that several daemons need. The runner brings them to each host, and scripts/lib/sitecustomize.py loads those that a unit names. */
 
 interface Patch {
   /** Of its file in scripts/lib/patches, without `.py`. */
@@ -23,6 +23,7 @@ export const PATCHES: readonly Patch[] = [
   { name: "keystone_credentials", units: ["keystone"] },
   { name: "keystone_ec2", units: ["keystone"] },
   { name: "keystone_requests", units: ["keystone"] },
+  { name: "neutron_virtual", units: ["neutron-api", "neutron-ovn-maintenance-worker"] },
   { name: "nova_reimage", units: ["nova-api"] },
   // Commands need it too, so scripts/lib/openstack_ha.pth loads it. Keystone's unit only checks that it fits.
   { name: "pymysql_tls", units: ["keystone"], onlyDebian: true },

@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 VERBS = "pause reboot rebuild rescue restore resume shelve shelve_offload start stop suspend unpause unrescue"
+OVSDB = "neutron/plugins/ml2/drivers/ovn/mech_driver/ovsdb"
 # For each patch, by file: what it relies on. White space doesn't count.
 RELIES_ON = {
     "nova-compute": {
@@ -30,6 +31,7 @@ RELIES_ON = {
     },
     "live_copies": {
         "nova/service.py": ["class Service(", "def start(self)", "self.manager.init_host("],
+        "nova/compute/utils.py": ["def is_volume_backed_instance(context, instance,"],
         "nova/volume/cinder.py": ["def cinderclient(context, microversion=None", "def attachment_delete(self, context, attachment_id)"],
         "nova/compute/manager.py": [
             "messaging.Target(version='6.",
@@ -107,11 +109,6 @@ RELIES_ON = {
             "self.manager = self._nova_client.servers",
         ],
         "octavia/controller/worker/v2/tasks/compute_tasks.py": ["self.compute.build(", "server_group_id=server_group_id"],
-        "octavia/controller/worker/v2/tasks/network_tasks.py": [
-            "class CreateVIPBasePort(",
-            "def execute(self, vip, vip_sg_id, amphora_id, additional_vips)",
-        ],
-        "octavia/network/drivers/neutron/base.py": ["self.network_proxy"],
     },
     "metadata-agent": {
         "neutron/agent/ovn/metadata/driver.py": ["class HaproxyConfigurator(", "HEADER_CONFIG_TEMPLATE = _HEADER_CONFIG_TEMPLATE"],
@@ -158,6 +155,15 @@ RELIES_ON = {
             "def process_request(self, request)",
         ],
         "keystone/common/cache/_context_cache.py": ["oslo_context.get_current()"],
+    },
+    "neutron_virtual": {
+        "neutron/common/ovn/utils.py": ["def ovn_name(id)", "def get_allowed_address_pairs_ip_addresses_from_ovn_port(ovn_port)"],
+        f"{OVSDB}/impl_idl_ovn.py": [
+            "def set_lswitch_port_to_virtual_type(self, lport_name, vip, virtual_parent, if_exists=True)",
+            "def unset_lswitch_port_to_virtual_type(self, lport_name, virtual_parent, if_exists=True)",
+        ],
+        f"{OVSDB}/maintenance.py": ["def has_lock_periodic(", "class DBInconsistenciesPeriodics(", "common.ovn import utils"],
+        f"{OVSDB}/ovn_client.py": ["def _set_unset_virtual_port_type(self, context, txn, parent_port, addresses, unset=False)"],
     },
     "nova_reimage": {
         "nova/compute/api.py": ["def rebuild(self, context, instance,", "reimage_boot_volume=False"],

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Octavia's worker, with three changes (docs/patches.md)."""
+"""Octavia's worker, with two changes (docs/patches.md)."""
 
 import sys
 import threading
@@ -11,7 +11,6 @@ from octavia.cmd import octavia_worker
 from octavia.common import constants
 from octavia.compute.drivers.nova_driver import VirtualMachineManager
 from octavia.controller.worker.v2.controller_worker import ControllerWorker
-from octavia.controller.worker.v2.tasks.network_tasks import CreateVIPBasePort
 from octavia.db import api as database
 from oslo_concurrency import lockutils
 from oslo_config import cfg
@@ -22,7 +21,6 @@ RENEW = sqlalchemy.text("UPDATE load_balancer SET updated_at = UTC_TIMESTAMP() W
 
 run_flow = ControllerWorker.run_flow
 build = VirtualMachineManager.build
-create_port = CreateVIPBasePort.execute
 
 
 def renew(balancer: str, ended: threading.Event) -> None:
@@ -60,19 +58,7 @@ def build_in_order(self: Any, *arguments: Any, **options: Any) -> str:
         return server
 
 
-def create_parent_port(self: Any, vip: dict[str, Any], vip_sg_id: str, amphora_id: str, additional_vips: list[Any]) -> Any:
-    """Neutron doesn't tell OVN that a new port may have a VIP that is in use. Any update of the VIP's port makes up for that."""
-    port = create_port(self, vip, vip_sg_id, amphora_id, additional_vips)
-    try:
-        self.network_driver.network_proxy.put(f"/ports/{vip[constants.PORT_ID]}", json={"port": {}}, raise_exc=True)
-    except Exception:
-        self.network_driver.delete_port(port[constants.ID])
-        raise
-    return port
-
-
 if __name__ == "__main__":
     ControllerWorker.run_flow = run_and_renew
     VirtualMachineManager.build = build_in_order
-    CreateVIPBasePort.execute = create_parent_port
     sys.exit(octavia_worker.main())
