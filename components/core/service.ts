@@ -197,6 +197,8 @@ export interface Unfinished {
   readonly end: string;
   /** A script that gets those lines and runs as the service, if SQL can't do the work. */
   readonly program?: string;
+  /** Further work that has a program of its own, by name. */
+  readonly more?: Readonly<Record<string, Required<Pick<Unfinished, "end" | "program">>>>;
 }
 
 /** What a service needs in the cloud's own Ceph. Its user has the service's name, and the key `ceph-NAME`. */

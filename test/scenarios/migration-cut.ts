@@ -2,7 +2,7 @@ import test from "ava";
 import { hostOf, readNote } from "../sites/support/site";
 import { keptServer, moveTo, tenant } from "../support/kept";
 import { hostsRunning, power, seconds } from "../support/lab";
-import { CONTROLLERS, site, until, untilRecovered } from "./support/lab";
+import { CONTROLLERS, onControllers, site, sql, until, untilRecovered } from "./support/lab";
 
 // A host loses power when its server has moved, and Nova doesn't know that yet. The server never runs twice.
 
@@ -46,4 +46,17 @@ test.serial("a server that has just left its host by live migration runs once", 
   t.is(await guests.ssh(server.floating, readNote("/dev/vdb")), "kept");
   t.like(await api.get("compute", `/servers/${server.id}`, "server"), { status: "ACTIVE" });
   await t.notThrowsAsync(moveTo(site, server, source));
+});
+
+test.serial("the dead migration gives its room in Placement back", async (t) => {
+  const server = await keptServer(site, await tenant(site));
+  const { id } = server;
+  const held = (): Promise<string> =>
+    sql(`SELECT DISTINCT consumer_id, name FROM placement.allocations JOIN placement.resource_providers provider ON provider.id = resource_provider_id
+      WHERE BINARY consumer_id IN (SELECT uuid FROM nova.migrations WHERE instance_uuid = '${id}' UNION SELECT '${id}')`);
+  const earlier = `updated_at = UTC_TIMESTAMP() - INTERVAL ${15 * site.lab.cloud.timeFactor} MINUTE`;
+  await sql(`UPDATE nova.instances SET ${earlier} WHERE uuid = '${id}';
+    UPDATE nova.migrations SET ${earlier} WHERE instance_uuid = '${id}'`);
+  await onControllers("systemctl start openstack-ha-unfinished.service");
+  t.is(await held(), `${id}\t${await hostOf(await site.admin(), server)}`);
 });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# end VIP SECONDS: on the controller with that address, runs each SERVICE.sql of this folder. The program SERVICE gets what it prints.
+# end VIP SECONDS: on the controller with that address, runs each SERVICE[.PART].sql of this folder. The program of that name gets what it prints.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -12,7 +12,7 @@ end() {
   found=$(mariadb --batch --skip-column-names --init-command "SET wsrep_sync_wait = 1, @before = UTC_TIMESTAMP() - INTERVAL $2 SECOND" <"$1.sql") || return
   [[ -n $found ]] || return 0
   echo "$1: the requests for these were lost: ${found//$'\n'/, }"
-  [[ ! -x $1 ]] || runuser -u "$1" -- "./$1" <<<"$found"
+  [[ ! -x $1 ]] || runuser -u "${1%.*}" -- "./$1" <<<"$found"
 }
 
 status=0

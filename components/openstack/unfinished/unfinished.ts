@@ -20,7 +20,7 @@ export const unfinished: Service = {
   needsCompute: true,
   mode: "active/active",
   manager: "systemd",
-  why: "gives an error to servers, volumes, stacks, load balancers and shares whose request was lost, and detaches the volumes of deleted servers. The controller with the internal VIP does it",
+  why: "gives an error to servers, volumes, stacks, load balancers and shares whose request was lost, detaches the volumes of deleted servers, and frees the room that a dead migration holds. The controller with the internal VIP does it",
   whenItDies: "the next controller with the VIP continues",
   health: "its timer runs",
   memoryMiB: 0,
@@ -36,6 +36,7 @@ export const unfinished: Service = {
     configure: {
       afterAll: [
         "nova.bootstrap",
+        "placement.bootstrap",
         "cinder.bootstrap",
         "heat.bootstrap",
         "octavia.bootstrap",
@@ -51,10 +52,18 @@ export const unfinished: Service = {
 
 function files({ cloud, services }: Target): ServiceFiles {
   const { timeFactor, vips } = cloud;
-  const own = services.flatMap(({ name, unfinished: work }) => [
-    ...(work ? [[`${FOLDER}/${name}.sql`, { content: `${work.end}\n` }] as const] : []),
-    ...(work?.program ? [[`${FOLDER}/${name}`, pythonProgram(cloud, work.program)] as const] : []),
-  ]);
+  const own = services
+    .flatMap(({ name, unfinished: work }) => [
+      ...(work ? [{ name, ...work }] : []),
+      ...Object.entries(work?.more ?? {}).map(([part, more]) => ({
+        name: `${name}.${part}`,
+        ...more,
+      })),
+    ])
+    .flatMap(({ end, name, program }) => [
+      [`${FOLDER}/${name}.sql`, { content: `${end}\n` }] as const,
+      ...(program ? [[`${FOLDER}/${name}`, pythonProgram(cloud, program)] as const] : []),
+    ]);
   return {
     ...Object.fromEntries<ServiceFiles[string]>(own),
     [`${FOLDER}/end`]: { content: scriptFile("unfinished/end.sh"), mode: "0755" },

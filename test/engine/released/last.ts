@@ -42,6 +42,10 @@ const FIXED = [
   "housekeeping",
   // It waits while the cloud is closed after a restore.
   "instance-ha",
+  // It tells a server on a volume by its root disk.
+  "nova-compute",
+  // It frees the allocations of dead migrations.
+  "unfinished",
   // Patches and settings that close advisories.
   ...["glance", "horizon", "keystone", "neutron", "nova", "placement"],
 ];
@@ -52,7 +56,6 @@ const stepsOf = (...services: readonly string[]): string[] =>
 /** With TLS, their units load the patches too. */
 const WITH_TLS = [
   ...stepsOf("neutron-metadata"),
-  "nova-compute-configure stdin",
   // The gate before OVN's southbound database.
   "ovn-configure stdin",
   "tls-proxy-start stdin",
@@ -60,7 +63,7 @@ const WITH_TLS = [
 
 const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
   // The lock file of 2026.1 has another PyMySQL.
-  init: [...WITH_TLS, ...stepsOf("unfinished"), "release-configure stdin", "release-copy create"],
+  init: [...WITH_TLS, "release-configure stdin", "release-copy create"],
   inventory: [
     ...WITH_TLS,
     // Patches, and new alerts.
@@ -74,11 +77,9 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
 export function fixedSteps(recording: string): string[] {
-  // Its check no longer asks the API for a drained host. Nothing restarts for that.
-  const check = "nova-compute-start stdin";
   // It probes its members at a port that it is given. Without TLS, nothing restarts for that.
   const probe = "ovn-start stdin";
-  return [...stepsOf(...FIXED), check, probe, ...(FIXED_IN[recording] ?? [])]
+  return [...stepsOf(...FIXED), probe, ...(FIXED_IN[recording] ?? [])]
     .map((each) => `update ${each}`)
     .sort();
 }
