@@ -1,6 +1,6 @@
 """Carry out one request to vCenter or ESXi. It comes as JSON on standard input, because it has the password.
 
-describe prints the VMs as JSON, shutdown asks one to shut down, modified prints when its disks last changed, and read prints a disk's bytes.
+describe prints the VMs as JSON, shutdown asks one to shut down, modified prints when its disks changed, and read prints a disk's bytes.
 """
 
 import base64
@@ -125,8 +125,10 @@ def modified(vm: Any, path: str) -> str:
     search = vim.host.DatastoreBrowser.SearchSpec(details=details, matchPattern=[posixpath.basename(name)])
     task = browser.SearchDatastore_Task(f"[{store}] {posixpath.dirname(name)}", search)
     end = time.monotonic() + SILENCE_SECONDS
-    while (info := task.info).state in ("queued", "running") and time.monotonic() < end:
+    while True:
         time.sleep(0.2)
+        if (info := task.info).state not in ("queued", "running") or time.monotonic() > end:
+            break
     if info.state != "success" or not info.result.file:
         sys.exit(f"expected the file [{store}] {name}, got none. Fix: give the user the privilege Browse datastore")
     return f"{info.result.file[0].modification} {vm.config.changeVersion}"

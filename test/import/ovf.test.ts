@@ -44,7 +44,7 @@ async function plan(t: ExecutionContext, parts: Parts): Promise<Planned> {
 }
 
 const box = (hardware: string): Parts => ({
-  sections: `<Machine ovf:required="false"><Hardware>${hardware}</Hardware></Machine>`,
+  sections: `<Machine ovf:required="false"><Info/><Hardware>${hardware}</Hardware></Machine>`,
 });
 
 for (const [parts, expected] of [
@@ -80,11 +80,16 @@ for (const [parts, expected] of [
   [TWO, /^note: .*stays behind \(the file b\.img\)/],
   [{ disks: PLAIN.disks.replace("8388608", "16777216") }, /^blocked: a disk's size differs/],
   [{ disks: PLAIN.disks.replace("/>", ' ovf:parentRef="p"/>') }, /^blocked: .*depends on another/],
+  [
+    { files: "", disks: '<Disk ovf:diskId="a" ovf:capacity="9"/>' },
+    /^blocked: its boot disk has no data/,
+  ],
+  [{ hardware: config("guestinfo.hostname", "a", "ExtraConfig") }, /^note: it gets settings/],
   [{ drives: disk("a") + disk("a") }, /^blocked: two disks come from one file/],
   [{ system: '<OperatingSystemSection vmw:osType="arm-ubuntu-64"/>' }, /^blocked: .*not an x86/],
   [{ system: "" }, /^note: its source doesn't name its system/],
   [box('<TrustedPlatformModule type="v2_0"/>'), /^blocked: it has a TPM/],
-  [box('<TrustedPlatformModule type="None"/><Warp/>'), /^note: .* know VirtualBox's Warp/],
+  [box('<TrustedPlatformModule type="None"/><Warp/>'), /^note: .* know VirtualBox's Warp\./],
 ] satisfies [Parts, RegExp][])
   test.serial(`plan reports ${Object.values(parts).join("") || "no system"}`, async (t) => {
     t.regex(said(await plan(t, parts)), expected);
@@ -93,7 +98,7 @@ for (const [parts, expected] of [
 test("a disk without a file is a blank volume, also if a property has its size", async (t) => {
   const server = await plan(t, {
     disks: `${PLAIN.disks}<Disk ovf:diskId="b" ovf:capacity="\${app.size}" ovf:capacityAllocationUnits="byte * 2^30"/>`,
-    drives: disk("a") + disk("b"),
+    drives: disk("b") + disk("a"),
     sections:
       '<ProductSection ovf:class="app"><Property ovf:key="size" ovf:value="3"/></ProductSection>',
   });
@@ -140,7 +145,7 @@ test("VirtualBox's own section has the cards", async (t) => {
   t.deepEqual(
     ports.map(({ enabled, mac, network }) => [network, mac, enabled]),
     [
-      ["NAT", "08:00:27:00:00:01", true],
+      ["lan", "08:00:27:00:00:01", true],
       ["dmz", "08:00:27:00:00:ab", false],
     ],
   );
@@ -151,7 +156,7 @@ test("oVirt's firmware, boot disk, buses and MAC addresses move", async (t) => {
   const server = await plan(t, {
     ...TWO,
     disks: `<Disk ovf:diskId="a" ovf:fileRef="a" ${rounded} ovf:boot="false" ovf:disk-interface="VirtIO"/>
-      <Disk ovf:diskId="b" ovf:fileRef="b" ${rounded} ovf:boot="true" ovf:disk-interface="VirtIO_SCSI"/>`,
+      <Disk ovf:diskId="other" ovf:fileRef="b" ${rounded} ovf:boot="true" ovf:disk-interface="VirtIO_SCSI"/>`,
     drives: disk("a") + disk("b"),
     cards: item(10, { Connection: "lan", MACAddress: "56:6f:00:00:00:01", Linked: "false" }),
     sections: "<BiosType>3</BiosType>",
@@ -181,5 +186,6 @@ test("a system is known by any maker's name for it", (t) => {
   }))
     for (const name of names.split(" ")) t.is(systemOf([name]), system, name);
   t.is(systemOf(["otherGuest", "CentOS 7"], 1), "linux");
+  t.is(systemOf(["otherGuest", "IOSv"], 100), "other");
   t.is(systemOf([]), undefined);
 });

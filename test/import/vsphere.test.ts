@@ -37,7 +37,14 @@ test.serial("a VM has the same plan from vSphere as from its export", async (t) 
   const world = await World.start(t);
   const original = fs.readFileSync(path.join(__dirname, "../fixtures/import/router.ovf"), "utf8");
   const variants = {
+    asleep: original,
     "twin-bsd": original,
+    "twin-cluster": original
+      .replace(
+        "6</rasd:ResourceType>",
+        '$&<vmw:Config vmw:key="sharedBus" vmw:value="physicalSharing"/>',
+      )
+      .replace("<rasd:InstanceID>3<", "<rasd:ElementName>SCSI controller 0</rasd:ElementName>$&"),
     "twin-windows": original
       .replace("freebsd13_64Guest", "windows2019srv_64Guest")
       .replace('value="bios"', 'value="efi"'),
@@ -57,15 +64,22 @@ test.serial("a VM has the same plan from vSphere as from its export", async (t) 
       ),
     );
   const direct = await world.plan([`${source}/twin-*`], { thumbprint });
-  t.deepEqual(essence(direct), essence(await world.plan(files)));
+  t.deepEqual(essence(direct), essence(await world.plan(files.slice(1))));
   t.like(direct.projects[0]!.servers, [
     {
       system: "other",
       convert: false,
       disks: [{ bus: "scsi", properties: { hw_scsi_model: "vmpvscsi", hw_vif_model: "vmxnet3" } }],
     },
+    {
+      blockers: [
+        "it shares disks with other VMs (SCSI controller 0 sharedBus). Fix: detach them, and turn sharing off",
+      ],
+    },
     { system: "windows", convert: true, firmware: "uefi", secureBoot: true },
   ]);
+  const asleep = await world.plan([`${source}/asleep`], { thumbprint });
+  t.regex(asleep.projects[0]!.servers[0]!.blockers.join(), /^it is suspended/);
 });
 
 test.serial("a VM of vSphere is shut down and imported", async (t) => {

@@ -45,7 +45,8 @@ function diskFacts(machines: readonly Machine[]): (machine: Machine) => Fact[] {
   return (machine) =>
     machine.disks.flatMap((disk): Fact[] => {
       const { bytes, described, from, label } = disk;
-      if ("blank" in from) return [];
+      if ("blank" in from)
+        return [{ kind: disk === machine.disks[0] ? "noData" : "blank", what: label }];
       const where = "file" in from ? from.file : "its source";
       const names = users
         .get(identityOf(from))!

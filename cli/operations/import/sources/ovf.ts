@@ -7,7 +7,7 @@ import { sectionFacts } from "./ovf/sections";
 import { readVirtualBox } from "./ovf/virtualbox";
 import { all, bytesOf, type Element, Invalid, one, pairs, textOf } from "./ovf/xml";
 import { type Fact, isOn } from "./rules/facts";
-import type { Machine } from "./rules/model";
+import { type Machine, ranked } from "./rules/model";
 import { isForeign, systemOf } from "./rules/systems";
 import { inBootOrder, readSettings } from "./vmware/settings";
 
@@ -117,7 +117,8 @@ async function machineOf(source: Package, lineage: Lineage, id: string): Promise
   const board = readSettings(settings("Config"), settings("ExtraConfig"));
   const guest = guestOf(system);
   const own = one(system, "Machine");
-  const virtualBox = own && readVirtualBox(own, found.length);
+  const cards = cardsOf(items, one(system, "NetworkConnectionSection"));
+  const virtualBox = own && readVirtualBox(own, found.length, cards);
   const facts = [
     ...[order, board, guest, ...found].flatMap((each) => each.facts),
     ...(virtualBox?.facts ?? []),
@@ -141,8 +142,9 @@ async function machineOf(source: Package, lineage: Lineage, id: string): Promise
     ...board,
     ...(textOf(system, "CustomEmulatedMachine")?.includes("q35") && { chipset: "q35" }),
     ...OVIRT_BOARDS[textOf(system, "BiosType") ?? ""],
-    disks: order.disks,
-    cards: cardsOf(items, one(system, "NetworkConnectionSection")),
+    // The firmware passes over an empty disk.
+    disks: ranked(order.disks, [order.disks.find(({ from }) => !("blank" in from))]),
+    cards,
     ...virtualBox,
     facts,
   };

@@ -134,7 +134,7 @@ export async function readProxmox(text: string, file: string, locate: Locate): P
       `${file}: expected a VM, got a container, which has no kernel. Fix: install its application on a new server`,
     );
   const [drives, firmware] = [drivesOf(settings), firmwareOf(settings)];
-  const ostype = get("ostype") ?? "other";
+  const ostype = get("ostype")?.toLowerCase() ?? "other";
   const repeated = main.settings.filter((each) => get(each.key) !== each.text);
   return {
     id: digest(settings.get("smbios1")?.options.uuid ?? file, path.basename(file)),
@@ -155,7 +155,9 @@ export async function readProxmox(text: string, file: string, locate: Locate): P
           label: each.key,
           described: bytes ? { bytes, step: SIZE_STEP } : undefined,
           controller:
-            bus === "scsi" ? (SCSI[get("scsihw") ?? "lsi"] ?? "scsi") : (bus as Controller),
+            bus === "scsi"
+              ? (SCSI[get("scsihw")?.toLowerCase() ?? "lsi"] ?? "scsi")
+              : (bus as Controller),
         };
       }),
     ),

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/vmware/govmomi"
 	"github.com/vmware/govmomi/find"
@@ -33,7 +34,7 @@ func check(err error) {
 	}
 }
 
-// deploy creates a VM as govmomi translates its description.
+// deploy creates a VM as govmomi translates its description. If its name ends in cluster, it shares its SCSI bus. If in asleep, it is suspended.
 func deploy(ctx context.Context, finder *find.Finder, file string) {
 	envelope := must(ovf.Unmarshal(must(os.Open(file))))
 	spec := must(envelope.ToConfigSpec())
@@ -51,6 +52,12 @@ func deploy(ctx context.Context, finder *find.Finder, file string) {
 			card.DeviceInfo = &types.Description{Label: item.ElementName, Summary: item.Connection[0]}
 			card.MacAddress = *item.Address
 			card.Connectable = &types.VirtualDeviceConnectInfo{StartConnected: *item.AutomaticAllocation}
+		case types.BaseVirtualSCSIController:
+			if strings.HasSuffix(spec.Name, "cluster") {
+				controller := each.GetVirtualSCSIController()
+				controller.SharedBus = types.VirtualSCSISharingPhysicalSharing
+				controller.DeviceInfo = &types.Description{Label: "SCSI controller 0"}
+			}
 		case *types.VirtualDisk:
 			device.FileOperation = types.VirtualDeviceConfigSpecFileOperationCreate
 			each.Backing.(*types.VirtualDiskFlatVer2BackingInfo).FileName = fmt.Sprintf("[LocalDS_0] %s/%d.vmdk", spec.Name, *each.UnitNumber)
@@ -59,6 +66,11 @@ func deploy(ctx context.Context, finder *find.Finder, file string) {
 	spec.Files.VmPathName = "[LocalDS_0]"
 	folder := must(finder.DefaultFolder(ctx))
 	check(must(folder.CreateVM(ctx, spec, must(finder.DefaultResourcePool(ctx)), nil)).Wait(ctx))
+	if strings.HasSuffix(spec.Name, "asleep") {
+		vm := must(finder.VirtualMachine(ctx, spec.Name))
+		check(must(vm.PowerOn(ctx)).Wait(ctx))
+		check(must(vm.Suspend(ctx)).Wait(ctx))
+	}
 }
 
 func main() {

@@ -5,7 +5,7 @@ import { GIB, MIB } from "../../tools";
 import { measured } from "../machine";
 import { type Fact, isOn, OFF, vocabulary } from "../rules/facts";
 import type { Attached } from "../vmware/settings";
-import { attachmentOf, labelOf } from "./items";
+import { attachmentOf, idOf, is, labelOf } from "./items";
 import { all, bytesOf, type Element, Invalid, one, textOf } from "./xml";
 
 /** The way from a disk's item through the DiskSection and the References to its file. */
@@ -36,12 +36,15 @@ const attribute = vocabulary({
 
 /** The disk and the file that an item names. */
 function referencesOf(envelope: Element, item: Element): { disk?: Element; file?: Element } {
-  const resource = textOf(item, "HostResource");
+  // XenServer gives the item its disk's id instead.
+  const resource = textOf(item, "HostResource") ?? (is("disk")(item) ? idOf(item) : undefined);
   if (resource === undefined) return {};
   const [, kind, name] = /^(?:(?:ovf:)?\/*(disk|file)\/)?(.*)$/s.exec(resource)!;
-  const disk = all(envelope, "DiskSection/Disk").find(
-    ({ attributes }) => kind !== "file" && attributes.diskId === name,
-  );
+  const disks = all(envelope, "DiskSection/Disk");
+  // oVirt can name a disk by its file.
+  const disk =
+    disks.find(({ attributes }) => kind !== "file" && attributes.diskId === name) ??
+    disks.find(({ attributes }) => attributes.fileRef === name);
   const file = all(envelope, "References/File").find(
     ({ attributes }) => attributes.id === (disk ? disk.attributes.fileRef : name),
   );
@@ -112,7 +115,6 @@ export async function diskOf(
     const lost = disk ? attributes.fileRef : textOf(item, "HostResource");
     if (lost) throw new Invalid(`${label} names '${lost}', which its description lacks`);
     if (!bytes) throw new Invalid(`expected a file or a capacity for ${label}, got neither`);
-    facts.push({ kind: "blank", what: label });
     return { disk: { ...common, from: { blank: true }, bytes }, facts };
   }
   const place = placeOf(source, file);

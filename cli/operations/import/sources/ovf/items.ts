@@ -80,7 +80,8 @@ const field = vocabulary({
   harmless: `
     Alias ApplicationList AutomaticDeallocation Caption ConsumerVisibility CoresPerSocket CreationDate Description ElementName LastModified
     last_modified_date MappingBehavior max_num_of_vcpus Name OtherResourceType PoolID SinglePciQxl SnapshotId SpecParams speed StorageId
-    StoragePoolId Template UsbPolicy Weight (CustomProperties|IsReadOnly|Reservation)=${OFF} Limit=(-1|0|) Access=[03]`,
+    InstructionSet\\w*=DMTF:x86:.* StoragePoolId Template UsbPolicy Weight (CustomProperties|IsReadOnly|Reservation)=${OFF} Limit=(-1|0|) Access=[03]`,
+  architecture: "InstructionSet",
   limits: "Limit Reservation",
   policy: "StorageGroup",
   readOnly: "Access=1 IsReadOnly",

@@ -17,6 +17,7 @@ const section = vocabulary({
     (Availability|CpuCompatibility|NetworkConfig|ScaleOut|Startup|Storage|StorageGroup|(TagBased)?Placement(Group)?)Section`,
   sharedDisk: "SharedDiskSection",
   snapshots: "SnapshotSection",
+  tuning: "BootDeviceSection",
 });
 
 /** oVirt writes a VM's settings as elements between the sections. */

@@ -6,7 +6,7 @@ import { all, type Element, one } from "./xml";
 
 const machinePart = vocabulary({
   carried: "Description Hardware Platform StorageControllers",
-  harmless: "Autostart Debugging ExtraData Groups MediaRegistry Recording Teleporter",
+  harmless: "Autostart Debugging ExtraData Groups Info MediaRegistry Recording Teleporter",
   encrypted: "Encryption",
   snapshots: "Snapshot",
 });
@@ -45,13 +45,13 @@ const adapterAttribute = vocabulary({
 
 const labelOf = ({ attributes }: Element): string => `adapter ${Number(attributes.slot) + 1}`;
 
-function cardOf(adapter: Element): Card {
+function cardOf(adapter: Element, standard: Card | undefined): Card {
   const { cable = "true", MACAddress, type = "Am79C973" } = adapter.attributes;
   const mode = adapter.children.find(({ tag }) => tag !== "DisabledModes");
   return {
     label: labelOf(adapter),
-    network: (mode?.attributes.name ?? "") || (mode?.tag ?? "default"),
-    mac: macOf(MACAddress),
+    network: (mode?.attributes.name ?? "") || (standard?.network ?? mode?.tag ?? "default"),
+    mac: macOf(MACAddress) ?? standard?.mac,
     model: type
       .toLowerCase()
       .replace(/^am79c97.*/, "pcnet")
@@ -70,10 +70,11 @@ const adapterFacts = (adapter: Element): Fact[] => [
   })),
 ];
 
-/** @param disks How many the standard's items have. */
+/** @param disks How many the standard's items have, beside these cards. */
 export function readVirtualBox(
   machine: Element,
   disks: number,
+  cards: readonly Card[],
 ): Partial<Machine> & Pick<Machine, "facts"> {
   // Version 7.1 has moved some parts from one to the other.
   const parts = [...all(machine, "Hardware"), ...all(machine, "Platform")];
@@ -113,7 +114,7 @@ export function readVirtualBox(
     ...(firmware.startsWith("EFI") && { firmware: "uefi" }),
     ...(one(hardware, "Chipset")?.attributes.type === "ICH9" && { chipset: "q35" }),
     ...(clock && { clock: clock === "UTC" ? "utc" : "local" }),
-    ...(one(hardware, "Network") && { cards: adapters.map(cardOf) }),
+    ...(one(hardware, "Network") && { cards: adapters.map((each, i) => cardOf(each, cards[i])) }),
     facts,
   };
 }

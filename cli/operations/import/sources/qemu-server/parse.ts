@@ -23,7 +23,8 @@ export interface Section {
 }
 
 function settingOf(line: string, place: string): Setting {
-  const [, key, text] = /^([a-z][\w.-]*)\s*:\s*(.*)$/i.exec(line) ?? [];
+  const [, written, text] = /^([a-z][\w.-]*)\s*:\s*(.*)$/i.exec(line) ?? [];
+  const key = written?.toLowerCase();
   if (!key)
     throw new Error(
       `${place}: expected KEY: VALUE. Fix: use the file from Proxmox's /etc/pve/qemu-server`,
@@ -35,7 +36,9 @@ function settingOf(line: string, place: string): Setting {
     name && given === undefined ? name : [],
   );
   const options = Object.fromEntries(
-    parts.flatMap(([name, given]) => (given === undefined ? [] : [[name, given] as const])),
+    parts.flatMap(([name, given]) =>
+      given === undefined ? [] : [[name.toLowerCase(), given] as const],
+    ),
   );
   return { key: key === "cdrom" ? "ide2" : key, place, text: text!, value, options, rest };
 }

@@ -15,6 +15,8 @@ const BLOCKERS = {
   inaccessible: "its host doesn't report its state (%). Fix: connect the host and its datastores",
   missingDisk:
     "its export lacks disks (%). Fix: attach them to a SATA controller, and export it again",
+  noData:
+    "its boot disk has no data (%). Fix: export it with its disks, or install it on a new server",
   persistentMemory: "it has persistent memory (%). Fix: move the data to a disk, and remove it",
   protectedMemory:
     "its memory is encrypted (%), which the new server's isn't. Fix: turn that off, if you can accept it",
@@ -32,8 +34,7 @@ const BLOCKERS = {
 const NOTES = {
   blank: "a disk has no data (%), and becomes an empty volume",
   bootGuess: "its source names no disk to boot from, so the plan takes %. Check the order of disks",
-  bootOther:
-    "it boots only from a network or a medium (%). The new server boots from its first disk",
+  bootOther: "it boots from none of its disks (%). The new server boots from its first disk",
   changedHardware:
     "Nova can't give it the same hardware (%). Check that its system has the drivers",
   clock: "its hardware clock has % time, and the new server's doesn't. Set that in its system",
@@ -72,7 +73,7 @@ const NOTES = {
   unknown: "the import doesn't know %. Check whether the server works without",
   unknownSystem:
     "its source doesn't name its system. If that is neither Linux nor Windows, set system to other, convert and adjust to false, and each disk's bus. For Windows, set system to windows and adjust to false",
-  unplugged: "% was unplugged, so its port has enabled: false",
+  unplugged: "a card was unplugged (%), so its port has enabled: false",
   volatile: "a disk discards its changes when the VM stops (%). The new volume keeps them",
   watchdog: "its watchdog doesn't move (%). Set hw_watchdog_action in the boot disk's properties",
 } as const;

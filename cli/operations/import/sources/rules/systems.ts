@@ -30,10 +30,11 @@ export function systemOf(names: readonly (string | undefined)[], cim = 0): Machi
     const found = NAMES.find(([, pattern]) => pattern.test(name ?? ""));
     if (found) return found[0];
   }
+  // Makers of appliances fill in any number, and choose the name.
+  if (names.some((name) => /^other/i.test(name ?? ""))) return "other";
   if (CIM.linux.includes(cim)) return "linux";
   if (CIM.windows.includes(cim)) return "windows";
-  const isOther = !CIM_UNKNOWN.includes(cim) || names.some((name) => /^other/i.test(name ?? ""));
-  return isOther ? "other" : undefined;
+  return CIM_UNKNOWN.includes(cim) ? undefined : "other";
 }
 
 /** Whether such a name is of a system for ARM, POWER or IBM Z. */

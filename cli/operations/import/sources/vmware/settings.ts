@@ -38,7 +38,9 @@ const config = vocabulary({
 /** The lines of a .vmx file that the API has no field for. */
 const extra = vocabulary({
   carried: "bios.hddOrder firmware=(bios|efi) uefi.secureBoot.enabled",
-  environment: "guestinfo\\.(.*(userdata|metadata|vendordata)|ignition\\..*|ovfEnv|talos\\..*)",
+  // VMware Tools write the others.
+  environment:
+    "guestinfo\\.(?!appInfo|detailed\\.|driver\\.|forkFailed|gc\\.|toolsInstall|vmtools\\.|vmware\\.).*",
   harmless: `
     (acpi|cbrc|cdrom|checkpoint|cpuid.coresPerSocket|gui|guestInfo|guestOS|guest_rpc|hbr_filter|hpet\\d|isolation|log|migrate|mks|monitor|msg)\\b.*
     (numa.autosize|pciBridge\\d|powerType|RemoteDisplay|replay|sched.swap|snapshot|stealclock|svga|time|tools|toolScripts|toolsInstallManager)\\..*
@@ -83,19 +85,20 @@ export const deviceFacts = (label: string, settings: Settings): Fact[] =>
     device(key, value, `${label} ${key.replace(/^backing\.(\w+).*/, "$1")}`),
   );
 
-/** A .vmx file's keys have no case. */
-const extraOf = (extras: Settings, key: string): string | undefined =>
-  Object.entries(extras).find(([each]) => each.toLowerCase() === key.toLowerCase())?.[1];
+/** Keys have no case. */
+const valueOf = (settings: Settings, key: string): string | undefined =>
+  Object.entries(settings).find(([each]) => each.toLowerCase() === key.toLowerCase())?.[1];
 
 export function readSettings(
   settings: Settings,
   extras: Settings,
 ): Pick<Machine, "chipset" | "facts" | "firmware" | "secureBoot"> {
-  const firmware = settings.firmware ?? extraOf(extras, "firmware");
+  const firmware = valueOf(settings, "firmware") ?? valueOf(extras, "firmware");
   return {
     firmware: firmware?.toLowerCase() === "efi" ? "uefi" : "bios",
     secureBoot: isOn(
-      settings["bootOptions.efiSecureBootEnabled"] ?? extraOf(extras, "uefi.secureBoot.enabled"),
+      valueOf(settings, "bootOptions.efiSecureBootEnabled") ??
+        valueOf(extras, "uefi.secureBoot.enabled"),
     ),
     chipset: settings.motherboardLayout === "acpiHostBridges" ? "q35" : "pc",
     facts: [
@@ -122,7 +125,7 @@ export function inBootOrder<T extends Attached>(
       .filter(({ slot }) => slot.replace(/[\d:]+$/, "") === kind)
       .sort((a, b) => a.slot.localeCompare(b.slot, "en", { numeric: true })),
   );
-  const slots = extraOf(extras, "bios.hddOrder")?.split(/\s*,\s*/) ?? [];
+  const slots = valueOf(extras, "bios.hddOrder")?.split(/\s*,\s*/) ?? [];
   const first = [...named, ...slots.map((each) => disks.find(({ slot }) => slot === each))];
   // Which kind of controller comes first is then a setting inside the firmware.
   const isGuess = kinds.length > 1 && !first.some(Boolean);
