@@ -1,3 +1,5 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
 import test from "ava";
 import { type Cloud, resolveSource, withFiles } from "../../components/config";
 import { byNetwork } from "../../components/config/layout";
@@ -11,6 +13,7 @@ import { judgeOperators, judgeProviders } from "../../components/guards/precheck
 import { bmcFencing } from "../../components/hosts/fencing";
 import { MEMBER } from "../../components/hosts/members";
 import { BUILT_IN } from "../../components/services";
+import { PACKAGE } from "../../components/util/paths";
 import {
   type Options,
   parsedCloud,
@@ -57,6 +60,8 @@ function textOn(cloud: Cloud, name: string): string {
 // prettier-ignore
 const HOSTS: [example: string, host: string, has: string[], lacks: string[]][] = [
   ["three-servers", "node1", ["ovn-encap-ip=10.20.0.11", "uplink.sh unmap - trunk:brp-trunk:bond0", "reserved_host_cpus = 3", "ip saddr { 10.20.0.11, 10.20.0.12, 10.20.0.13, 10.20.2.0/24 } accept", "ip saddr { 10.20.8.0/24 } tcp dport { 22 }", "ExecStartPre=+/usr/local/lib/openstack-ha/cluster_host.py"], ["from_external", '"fence": {']],
+  ["twelve-hosts", "ctl1", ["ovn-bridge-mappings=trunk:brp-trunk", 'iifname != "bond0.115"', "password = ${secret:ldap-bind}", "${secret:alert-on-call}", "vault.example.org", "backup_share = 10.20.2.50:/backups"], []],
+  ["twelve-hosts", "cmp6", ["ovn-encap-ip=10.20.1.26", "logs.example.org"], ["enable-chassis-as-gw", "ldap-bind"]],
   ["one-bond-two-tiers", "node1", ["enabled_backends = ceph,sata", "default_volume_type = ceph", "profile rbd pool=volumes-sata", '"volumes-sata ssd"', "enable_distributed_floating_ip = true", "ip6 saddr { 2001:db8:140::/64, 2001:db8:1000::/48"], []],
   ["one-bond-two-tiers", "gpu1", ["reserved_host_memory_mb = 9716", "reserved_host_cpus = 2", "uplink.sh stay"], ["enable-chassis-as-gw", "cluster_host.py"]],
   ["one-address", "site1-storage-01a", ["public_network = 10.20.0.0/24", '-part1", OWNER="ceph"'], ["cluster_network"]],
@@ -83,6 +88,14 @@ for (const [example, host, has, lacks] of HOSTS) {
     );
   });
 }
+
+test("twelve-hosts needs the secrets that its first comment names", (t) => {
+  const text = fs.readFileSync(path.join(PACKAGE, "examples/twelve-hosts.yaml"), "utf8");
+  t.deepEqual(
+    [...text.matchAll(/^# {3}(\S+)/gm)].map(([, name]) => name).toSorted(),
+    ["pacemaker-bmc", ...givenSecrets(cloudOf("twelve-hosts"))].toSorted(),
+  );
+});
 
 const ARRAY = {
   name: "array",
