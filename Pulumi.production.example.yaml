@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./config.schema.json
 #
 # A production cloud on bare metal, to fill in: three controllers, three storage, two network and four compute hosts in
-# three racks. docs/bare-metal.md walks through it, from racked machines to the first server.
+# three racks. docs/production.md walks through it, from racked machines to the first server.
 #
 #   cp Pulumi.production.example.yaml Pulumi.production.yaml
 #   ./cloud pulumi stack init production --secrets-provider 'awskms://alias/openstack-ha?region=eu-central-1'
@@ -34,7 +34,7 @@ config:
   # Virtual IPs, which move to a healthy controller: one for the cloud's own services, one for people. No machine may have them.
   openstack-ha:vips: {internal: 10.20.0.10, public: 203.0.113.10}
 
-  # How people reach the public APIs. The certificate is an example without a key. Replace it: docs/bare-metal.md.
+  # How people reach the public APIs. The certificate is an example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
 
   openstack-ha:inventory:

@@ -28,7 +28,7 @@ config:
       monitors: [10.20.2.41, 10.20.2.42, 10.20.2.43]
   openstack-ha:nova: {disks: local}
   openstack-ha:openid: {issuer: "https://login.example.org/realms/staff", clientId: openstack, cliClientId: openstack-cli}
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

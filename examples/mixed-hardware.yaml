@@ -13,7 +13,7 @@ config:
   openstack-ha:fencing: {method: sbd}
   openstack-ha:inventory:
     nics: {management: {name: eno1}, storage: {name: eno2}, provider: {name: eno3}}
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

@@ -35,7 +35,7 @@ config:
   # Give it a flavor with group: gpu (docs/groups.md).
   openstack-ha:computeGroups:
     - {name: gpu, exclusive: true, pciDevices: [{alias: l4, id: "10de:27b8", type: pf}]}
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

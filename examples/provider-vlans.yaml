@@ -20,7 +20,7 @@ config:
   openstack-ha:ceph: {enabled: false}
   # All controllers have mounted it.
   openstack-ha:glance: {folder: /srv/images}
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

@@ -17,7 +17,7 @@ config:
     bindDn: cn=keystone,dc=example,dc=org
     users: ou=people,dc=example,dc=org
     groups: ou=groups,dc=example,dc=org
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

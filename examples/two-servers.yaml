@@ -32,7 +32,7 @@ config:
       units: [iscsid, tgt]
       # Create the volume group first.
       options: {volume_group: cinder-volumes, target_helper: tgtadm, target_ip_address: 10.20.2.11}
-  # An example without a key. Replace it: docs/bare-metal.md.
+  # An example without a key. Replace it: docs/production.md.
   openstack-ha:tls: {certificate: tls/production.example.pem, authority: tls/production.example.pem, name: cloud.example.org}
   # A host's address on each network is the network address plus its id.
   openstack-ha:hosts:

@@ -127,7 +127,7 @@ function nextSteps(
   const first = {
     lab: "To build the lab, run as root:",
     libvirt: `Prepare the hypervisor as ${guide("libvirt.md")} says. Then run:`,
-    inventory: `"To production" leads from here to a cloud with backups and alerts: ${guide("production.md")}\n${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as ${guide(isEmpty ? "install.md" : "bare-metal.md")} says. Then run:`,
+    inventory: `"To production" leads from here to a cloud with backups and alerts: ${guide("production.md")}\n${isFound ? "Complete" : "Describe your servers in"} Pulumi.${stack}.yaml, as its step 3 says. Then run:`,
   }[backend];
   const file = process.env.PULUMI_CONFIG_PASSPHRASE_FILE;
   return [

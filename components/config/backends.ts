@@ -5,7 +5,7 @@ import { formatAddress, parseCidr } from "./network";
 import { type Candidate, checkNames, type PlacedHost, type Report } from "./rules";
 import { networkNames } from "./schema";
 
-/** Where images, volumes and the servers' disks are (docs/storage-choices.md), and the rules for that. */
+/** Where images, volumes and the servers' disks are (docs/storage.md), and the rules for that. */
 
 /** Cinder's backend in Ceph's pool of volumes, and its volume type. */
 export const BACKEND = "ceph";
@@ -76,7 +76,7 @@ export function checkBackends(candidate: Candidate, report: Report, warn: Report
       warn(
         `volumeBackends[${i}].options`,
         `without ${unset.join(" and ")}, Cinder may create volumes that QEMU can't open`,
-        'see "Add NFS" in docs/storage-choices.md',
+        'see "Add NFS" in docs/storage.md',
       );
     for (const option of Object.keys(options).filter(
       (each) => secrets.includes(each) || /(?:password|secret|token)$/.test(each),
@@ -101,7 +101,7 @@ function checkLvm(
     report(
       `hosts[${holder.index}].roles`,
       "the role volume is for LVM, and volumeBackends has no such backend",
-      'add one as in "LVM" of docs/storage-choices.md, or remove the role',
+      'add one as in "LVM" of docs/storage.md, or remove the role',
       { unfinished: true },
     );
   for (const [i, { options }] of [...backends.entries()].filter(([, each]) => isLvm(each))) {

@@ -40,7 +40,7 @@ async function volumesLeft(cloud: Cloud, departing: readonly Departure[]): Promi
       ).match(/\S+/g);
       const fix =
         state === "absent"
-          ? "if the host is lost, delete them as docs/storage-choices.md#remove-a-dead-volume-host says"
+          ? "if the host is lost, delete them as docs/storage.md#remove-a-dead-volume-host says"
           : "move them with `openstack volume migrate`, or delete them";
       return ids ? `${name} has the volumes ${some(ids, 3)}. Fix: ${fix}` : [];
     });

@@ -8,7 +8,7 @@ The input has `url`, `user`, `password`, `authority` (PEM) or `fingerprint`, `se
   boot-disk    switch it off, take the medium out, and boot from its disk
   off          switch it off, and take the medium out
 
-An error is one line on standard error. docs/install.md lists the makers' quirks and their sources.
+An error is one line on standard error. scripts/install/README.md lists the makers' quirks and their sources.
 """
 
 import contextlib

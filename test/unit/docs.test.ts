@@ -276,3 +276,13 @@ test("commands that documents and messages name are there", (t) => {
     for (const [text, name = ""] of read(file).matchAll(/\.\/cloud ([a-z][a-z-]*)/g))
       t.true(names.has(name), `${file}: ${text}`);
 });
+
+test("pages and headings that messages and comments name are there", (t) => {
+  const named = /(?:"([^"\\\n]+)\\?" (?:in|of) )?(docs\/[\w/-]+\.md)(?:#([a-z0-9-]+))?/g;
+  for (const file of sources)
+    for (const [text, heading, page = "", anchor] of read(file).matchAll(named)) {
+      t.true(documents.includes(page), `${file}: ${text}`);
+      const wanted = anchor ?? (heading && anchorsOf(`# ${heading}`)[0]);
+      if (wanted) t.true(anchorsOf(read(page)).includes(wanted), `${file}: ${text}`);
+    }
+});

@@ -25,7 +25,7 @@ import {
 } from "./support/rack";
 import { inFolder, once, stage, virsh } from "./support/suite";
 
-// From three empty UEFI machines to a cloud, as docs/install.md says. ../install tests the makers' BMCs.
+// From three empty UEFI machines to a cloud, as docs/production.md says. ../install tests the makers' BMCs.
 
 const PASSED = /all \d+ checks passed/;
 const DISCOVER = `init --discover ${HOSTS.map((_, i) => `fence@10.86.9.1${i + 1}`).join(" ")}`;

@@ -14,7 +14,7 @@ import { boot, type InMachine, installWithKernel } from "./support/machine";
 
 // The examples for LVM and NFS, on one emulated host with the planned files. Cinder's and Nova's drivers, libvirt and QEMU run, and no API.
 
-const guide = fs.readFileSync(path.join(PACKAGE, "docs/storage-choices.md"), "utf8");
+const guide = fs.readFileSync(path.join(PACKAGE, "docs/storage.md"), "utf8");
 const [, NFS_EXAMPLE, EXPORT] = /### Add NFS\s+```yaml([^`]+)```[^`]+`(rw,\S+)`/.exec(guide)!;
 const [NFS] = (parse(NFS_EXAMPLE!) as Record<string, Options[]>)["openstack-ha:volumeBackends"]!;
 const [LVM] = readStackFile("examples/two-servers.yaml").volumeBackends as Options[];

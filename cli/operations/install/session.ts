@@ -223,6 +223,6 @@ export async function forEach<T extends { readonly host: HostConfig }, R>(
 export function needInstallOption(host: HostConfig): void {
   if (!host.install)
     throw new Error(
-      `${host.name} has no option install. Fix: set install.serial and install.disks in its entry (docs/install.md)`,
+      `${host.name} has no option install. Fix: set install.serial and install.disks in its entry (docs/production.md)`,
     );
 }

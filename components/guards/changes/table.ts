@@ -19,7 +19,7 @@ import {
 /** What the change of each option means for a running cloud. A change that is missing here is refused, and fails a test. */
 
 const HOSTS = "host-life.md";
-const STORAGE = "storage-choices.md";
+const STORAGE = "storage.md";
 const SECURITY = "security.md";
 const NETWORKS = "networks.md";
 const LIBVIRT = "libvirt.md";

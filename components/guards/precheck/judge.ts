@@ -754,7 +754,7 @@ function judgeBmcs(cloud: Cloud, facts: Facts, known: readonly Known[], on: AtHo
   if (unproven.length > 0) {
     on()("bmc", "hosts")(
       `the BMCs of ${unproven.join(", ")} may belong to other hosts: they report other serial numbers, or none`,
-      "fence each host once before anything runs on it (docs/bare-metal.md)",
+      "fence each host once before anything runs on it (docs/production.md)",
       "warning",
     );
   }

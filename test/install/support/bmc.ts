@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import type { ExecutionContext } from "ava";
 
-/** A BMC on loopback, and the server behind it. Each quirk is as strict as its source describes it (docs/install.md). */
+/** A BMC on loopback, and the server behind it. Each quirk is as strict as its source describes it (scripts/install/README.md). */
 
 export const USER = "fence";
 export const PASSWORD = "a-bmc's-password";

@@ -224,7 +224,7 @@ const LISTING = `find / -xdev -path /var/log -prune -o -path /var/lib/systemd -p
 dpkg-query --show
 `;
 
-/** The provider port as docs/bare-metal.md has it, and the lists of the lab's package source. */
+/** The provider port as docs/production.md has it, and the lists of the lab's package source. */
 const AS_INSTALLED = `if [[ -e /sys/class/net/prv0 ]]; then
   printf '[Match]\\nName=prv0\\n\\n[Network]\\nLinkLocalAddressing=no\\nIPv6AcceptRA=no\\nConfigureWithoutCarrier=yes\\n' \
     >/etc/systemd/network/20-prv0.network

@@ -109,7 +109,7 @@ function describeName({ ledger, settings }: Site): void {
     .ask(
       "tls.certificate",
       null,
-      `a certificate for ${name}. ./cloud certificate makes one, or a request (docs/bare-metal.md)`,
+      `a certificate for ${name}. ./cloud certificate makes one, or a request (docs/production.md)`,
     );
 }
 

@@ -37,7 +37,7 @@ export function describeStorage(site: Site): boolean {
   const hasVolumes = describeBackends(site) || hasCeph;
   if (!hasVolumes)
     doubt(
-      "this cloud has no volumes, and `./cloud import` needs them for the servers' disks. Add Ceph or volumeBackends (docs/storage-choices.md)",
+      "this cloud has no volumes, and `./cloud import` needs them for the servers' disks. Add Ceph or volumeBackends (docs/storage.md)",
     );
   else if (cinder.backends.length > 0 && !settings.isSet("enable_cinder"))
     doubt("enable_cinder is not set, so the old cloud has never used its backends for volumes");

@@ -51,7 +51,7 @@ export function describeBackends(site: Site): boolean {
         .from()
         .doubt(
           `${add(backend, hyphenated(backend.name), {})}.driver`,
-          "add the packages, secrets and files that this driver needs (docs/storage-choices.md)",
+          "add the packages, secrets and files that this driver needs (docs/storage.md)",
         );
 
   const hasCinder = !settings.isSet("enable_cinder") || settings.isOn("enable_cinder");
@@ -64,7 +64,7 @@ export function describeBackends(site: Site): boolean {
   const untold = cinder.backends.filter(({ driver }) => !driver);
   const names = [...arrays, ...untold.map(({ name }) => `[${name}] in cinder.conf`)];
   if (names.length === 0) return count > 0;
-  const question = `add the storage of ${names.join(", ")}: see "Add an array" in docs/storage-choices.md`;
+  const question = `add the storage of ${names.join(", ")}: see "Add an array" in docs/storage.md`;
   const writer = ledger.from(...arrays, ...untold.flatMap(({ from }) => from));
   if (count === 0) writer.ask("volumeBackends", null, question);
   else writer.doubt("volumeBackends", question);
