@@ -206,12 +206,12 @@ test.serial("a Windows that still runs is checked by its source's description", 
   const check = (systemVersion?: string): Promise<void> =>
     tryConverters([{ ...server, disks, system: "windows", systemVersion }], world.say);
   for (const word of ["windows2019srvNext_64Guest", "Windows11_64", "2k22"]) await check(word);
-  t.deepEqual(world.said, []);
+  t.notRegex(world.said.join(), /drivers/);
   await t.throwsAsync(check("windows2019srv_64Guest"), { message: /Windows 2k19 \(amd64\)/ });
   await t.throwsAsync(check("windows9Guest"), { message: /Windows w10 \(x86\)/ });
   await t.throwsAsync(check("win11"), { message: /Windows 2k25 .* one of w11, 2k22, 2k25 / });
   await check();
-  t.regex(world.said[0]!, /^web: not checked: whether the virtio drivers fit/);
+  t.regex(world.said.at(-1)!, /^web: not checked: whether the virtio drivers fit/);
   converters(t, "", "'; echo supermin exited >&2; exit 1; '");
   await t.throwsAsync(check("2k22"), { message: /^the converters' VM doesn't start: supermin/ });
 });

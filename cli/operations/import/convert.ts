@@ -81,6 +81,7 @@ export async function tryConverters(all: readonly Server[], say: Say): Promise<v
       const [found] = canLookAt(server)
         ? await withFix(inSandbox([...key, name], filesOf(server), (own) => inspect(own, server)))
         : [];
+      if (!found) say(`${name}: not checked: whether the converters can change its system`);
       if (!convert || (found?.kind ?? system) !== "windows") continue;
       const windows = found ? inspectedWindows(found) : describedWindows(server);
       try {

@@ -51,7 +51,7 @@ export function need(...programs: readonly (keyof typeof PACKAGES)[]): void {
 /** The last lines of a program's complaints, as one. The converters end theirs with advice for bug reports. */
 export function lastWords(text: string): string {
   const lines = text
-    .replace(/^If reporting bugs[^]*/m, "")
+    .replace(/^(If reporting bugs|This usually means the|To see full error messages)[^]*/m, "")
     .trim()
     .split(/\s*\n\s*/);
   return printable(lines.slice(-4).join(" "));

@@ -10,13 +10,19 @@ export interface System {
   readonly architecture: string;
 }
 
+const startFailure = (error: unknown): Error =>
+  new Error(
+    `${(error as Error).message.replace(/\.$/, "")}. Fix: run libguestfs-test-tool, and make sure that every user can read the kernel in /boot`,
+    { cause: error },
+  );
+
 export async function systemsOn({ drives, run }: Sandbox, name: string): Promise<System[]> {
-  const { stdout } = await run(
-    `virt-inspector failed for ${name}`,
-    "virt-inspector",
-    "--no-applications",
-    "--no-icon",
-    ...drives,
+  const command = ["virt-inspector", "--no-applications", "--no-icon", ...drives];
+  const { stdout } = await run(`virt-inspector failed for ${name}`, ...command).catch(
+    (error: unknown) => {
+      const isOfAppliance = /appliance|guestfs_launch|supermin/.test((error as Error).message);
+      throw isOfAppliance ? startFailure(error) : error;
+    },
   );
   // The server's own text is escaped, so it has no tags.
   return stdout
@@ -35,9 +41,6 @@ export async function tryAppliance({ run, write }: Sandbox): Promise<void> {
   try {
     await run("the converters' VM doesn't start", "virt-inspector", "--format=raw", "-a", empty);
   } catch (error) {
-    throw new Error(
-      `${(error as Error).message}. Fix: run libguestfs-test-tool. The converters' account needs a kernel in /boot that it can read`,
-      { cause: error },
-    );
+    throw startFailure(error);
   }
 }

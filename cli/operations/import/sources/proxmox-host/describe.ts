@@ -3,7 +3,7 @@ import { some } from "../../../../../components/util/text";
 import type { Login } from "../../plan";
 import type { Machine } from "../machine";
 import { readProxmox } from "../proxmox";
-import { obstacleOf, wayBack } from "./power";
+import { isOwnTag, obstacleOf, wayBack } from "./power";
 import { type Run, stateOf } from "./qm";
 import { runOn } from "./ssh";
 import { Storage } from "./storage";
@@ -22,7 +22,10 @@ interface Listed {
 }
 
 /** Prints the folder of this node, then for each VM of the cluster its file and two of its current settings. */
-const LIST = String.raw`cd /etc/pve/local && pwd -P && for file in /etc/pve/nodes/*/qemu-server/*.conf; do
+const LIST = String.raw`cd /etc/pve/local 2>/dev/null || {
+  echo "expected a node of Proxmox VE, got a host without its files. Fix: name a node on which pve-cluster runs" >&2; exit 1
+}
+pwd -P && for file in /etc/pve/nodes/*/qemu-server/*.conf; do
   [ ! -f "$file" ] || { echo "file: $file" && sed -n '/^\[/q; /^name:/p; /^template:/p' "$file"; } || exit
 done`;
 
@@ -94,6 +97,7 @@ export async function fromProxmoxHost(
     machines.push({
       ...machine,
       running: state.status !== "stopped",
+      tags: machine.tags?.filter((each) => !isOwnTag(each)) ?? [],
       notes: [
         ...(machine.notes ?? []),
         ...(obstacle ? [obstacle] : []),

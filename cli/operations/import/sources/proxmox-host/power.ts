@@ -3,7 +3,7 @@ import { eventually } from "../../../../../components/access/openstack";
 import { stretched } from "../../../../../components/core/time";
 import type { Say } from "../../tools";
 import { SHUTDOWN_SECONDS } from "../remote";
-import { hibernation, type Run, stateOf, type VmState } from "./qm";
+import { hibernation, type Run, statusOf, type VmState } from "./qm";
 
 /**
  * Shuts a VM down, and keeps it off with Proxmox's own lock. A tag tells that lock from a migration's. Each shutdown gets a new tag, so
@@ -79,7 +79,7 @@ export async function shutDown(run: Run, vm: string, state: VmState, say: Say): 
     // Before the shutdown, because it fails on a node without quorum.
     const onBoot = startsAtBoot(state) ? ["--onboot", "0"] : [];
     await run(["qm", "set", vm, "--tags", tags.join(";"), ...onBoot]);
-    if ((await stateOf(run, vm)).status !== "stopped") {
+    if ((await statusOf(run, vm)) !== "stopped") {
       const own = Number(/\bdown=(\d+)/.exec(state.settings.startup ?? "")?.[1] ?? 0);
       const seconds = Math.max(own, SHUTDOWN_SECONDS);
       say(`shutting down VM ${vm}`);

@@ -27,12 +27,14 @@ async function haStateOf(run: Run, vm: string): Promise<string | undefined> {
 }
 
 export async function stateOf(run: Run, vm: string): Promise<VmState> {
-  const lines = (await run(["qm", "config", vm, "--current", "1"])).matchAll(/^([\w-]+): (.*)$/gm);
-  return {
-    settings: Object.fromEntries([...lines].map(([, key, value]) => [key!, value])),
-    ha: await haStateOf(run, vm),
-    status: await statusOf(run, vm),
-  };
+  // Each of Proxmox's commands takes a second to start, and a VM may be off meanwhile.
+  const [config, ha, status] = await Promise.all([
+    run(["qm", "config", vm, "--current", "1"]),
+    haStateOf(run, vm),
+    statusOf(run, vm),
+  ]);
+  const lines = [...config.matchAll(/^([\w-]+): (.*)$/gm)];
+  return { settings: Object.fromEntries(lines.map(([, key, value]) => [key!, value])), ha, status };
 }
 
 /** It looks stopped, but data that it has not written yet is in its saved memory. */

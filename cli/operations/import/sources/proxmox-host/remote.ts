@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { printable } from "../../../../../components/util/text";
 import { BlockHost, type OpenDisk, serve } from "../../../blocks/host";
 import type { Disk, Image, Login, Server } from "../../plan";
@@ -137,12 +138,12 @@ export function proxmoxRemote(login: Login, say: Say): RemoteSource {
     async version(item) {
       const { vm } = placeOf(item);
       const state = await look(item, vm);
+      const hold = holdOf(state);
+      // Without the lock, it may have run at any time.
+      if (!hold) return randomUUID();
       const obstacle = whyNotOff(vm, state);
       if (obstacle) refuse(item, obstacle);
-      return (
-        holdOf(state) ??
-        refuse(item, `VM ${vm} was unlocked, so it may have run. Fix: run the command again`)
-      );
+      return hold;
     },
     live,
     async blocks(disk) {

@@ -50,6 +50,7 @@ export function runOn(login: Login): Run {
       });
       return all.slice(all.indexOf(MARK) + MARK.length);
     } catch (error) {
+      if ((error as Error).message.includes("Fix:")) throw error;
       const fix = printed.includes(MARK)
         ? `correct what keeps ${command[0]!} from working there`
         : `make ${trial} work without a question`;
