@@ -45,7 +45,7 @@ export async function controllerWith(
     for (const document of documentsOn(plan, "ctl1"))
       if (document.files && services.includes(document.step.service))
         image.must(RUNNER, filesOnly(document));
-    image.must(`install -d -o mysql /run/mysqld
+    image.must(`mount -t tmpfs tmpfs /dev/shm; install -d -o mysql /run/mysqld
 mariadb-install-db ${place} --auth-root-authentication-method=normal`);
     startDaemon(image, "db", `mariadbd ${place} --socket=/run/mysqld/mysqld.sock`);
   });
