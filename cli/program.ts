@@ -220,7 +220,7 @@ command("plan <source...>", "write a plan to review. It changes nothing", moving
   .option("--thumbprint <sha256>", "of vSphere's certificate, if this machine doesn't trust its CA")
   .addHelpText(
     "after",
-    "\nA source is: the disk files of one server, Proxmox's VMID.conf, FILE.ova or FILE.ovf,\nopenstack:CLOUD of clouds.yaml, or vsphere://USER@HOST[/VM].",
+    "\nA source is: the disk files of one server, Proxmox's VMID.conf, FILE.ova or FILE.ovf,\nopenstack:CLOUD of clouds.yaml, proxmox://USER@HOST[/VM] or vsphere://USER@HOST[/VM].",
   );
 command(
   "run <plan> [server...]",
