@@ -86,7 +86,7 @@ config:
     groups: ou=groups,dc=example,dc=org
 
   # A host's address on each network is the network address plus its id. When the servers have arrived, write their serial
-  # numbers, and delete the placeholders in `disks`. ./cloud host inspect --all then adds the ports and disks.
+  # numbers, and set each `disks` to []. ./cloud host inspect --all then adds the ports and disks.
   openstack-ha:hosts:
     - name: ctl1
       id: 11
