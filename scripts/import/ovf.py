@@ -1,5 +1,6 @@
 """ovf.py FILE: print the description in an OVA or OVF file as JSON, and where each file is that it names. It unpacks nothing."""
 
+import codecs
 import json
 import os
 import re
@@ -12,6 +13,7 @@ from xml.etree import ElementTree as ET
 MOST_TEXT_BYTES = 16 << 20
 MOST_MEMBERS = 1000
 MOST_LEVELS = 100
+SHA1_DIGITS = 40
 
 Place = dict[str, Any]
 
@@ -54,14 +56,41 @@ def content(place: Place) -> bytes:
         return file.read(size)
 
 
-def parse(text: bytes) -> ET.Element:
-    if b"<!DOCTYPE" in text.replace(b"\0", b""):
-        refuse("its description has a DOCTYPE, which can name other files")
+def encoding_of(data: bytes) -> str:
+    """Trust the bytes before the declaration: XenCenter declares UTF-16 for UTF-8, and editors leave the declaration as it was."""
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    if b"\0" in data[:2]:
+        return "utf-16-le" if data[0] else "utf-16-be"
+    declared = re.match(rb"""\s*<\?xml[^>]*encoding\s*=\s*["']([\w.-]+)""", data)
+    name = declared[1].decode() if declared else "utf-8"
+    return "utf-8-sig" if name.lower().startswith("utf") else name
+
+
+def decoded(data: bytes, what: str) -> str:
+    fix = 'save it as UTF-8, with encoding="UTF-8" in its first line'
     try:
-        # oVirt pads it with zeros. In UTF-16, they are a part of the text.
-        return ET.fromstring(text if b"\0" in text[:4] else text.rstrip(b"\0"))
-    except LookupError as error:
-        refuse(f"its description has an {error}", 'save it as UTF-8, with encoding="UTF-8" in its first line')
+        return data.decode(encoding_of(data))
+    except LookupError:
+        refuse(f"its {what} has an unknown encoding: {encoding_of(data)}", fix)
+    except UnicodeError:
+        refuse(f"its {what} is not valid in the encoding {encoding_of(data).removesuffix('-sig')}", fix)
+
+
+def parse(data: bytes) -> ET.Element:
+    # oVirt pads it with zeros.
+    text = decoded(data, "description").rstrip("\0").lstrip()
+    if "<!DOCTYPE" in text.replace("\0", ""):
+        refuse("its description has a DOCTYPE, which can name other files")
+    return ET.fromstring(text)
+
+
+def checksums(manifest: str) -> dict[str, str]:
+    """Read the standard's lines, and those of sha256sum, by file name."""
+    standard = re.findall(r"(?im)^[ \t]*SHA(?:2?-)?(\d+) ?\((.+)\) ?= ?(\w+)", manifest)
+    gnu = re.findall(r"(?im)^([\da-f]{40}|[\da-f]{64}|[\da-f]{128}) [ *]([^\r\n]+)", manifest)
+    sums = [*standard, *((1 if len(digest) == SHA1_DIGITS else len(digest) * 4, name, digest) for digest, name in gnu)]
+    return {name: f"sha{bits}:{digest}".lower() for bits, name, digest in sums}
 
 
 def local(name: str) -> str:
@@ -107,10 +136,11 @@ def main(path: str) -> None:
         within = (os.path.join(os.path.dirname(names[0]), name) for name in spellings(href))
         return next((places[name] for name in within if name in places), None)
 
-    if manifest in places:
-        sums = re.findall(r"(?im)^\s*SHA(?:2?-)?(\d+) ?\((.+)\) ?= ?(\w+)", content(places[manifest]).decode("utf-8-sig"))
-        for bits, name, digest in sums:
-            (place_of(name) or {})["checksum"] = f"sha{bits}:{digest}".lower()
+    # In an archive, it can have another name than the description.
+    manifests = [name for name in places if name.lower().endswith(".mf") and not os.path.basename(name).startswith("._")]
+    for each in [manifest] if manifest in places else manifests:
+        for name, checksum in checksums(decoded(content(places[each]), "manifest")).items():
+            (place_of(name) or {})["checksum"] = checksum
     json.dump({"envelope": tree(root), "places": {href: place for href in hrefs if (place := place_of(href))}}, sys.stdout)
 
 
@@ -118,6 +148,9 @@ if __name__ == "__main__":
     try:
         main(sys.argv[1])
     except tarfile.TarError as error:
-        refuse(f"expected a whole tar archive without compression, got: {error}")
+        refuse(
+            f"expected a whole tar archive without compression, got: {error}",
+            "unpack it with tar -xf, and name its .ovf file. If that fails, copy it again",
+        )
     except (ET.ParseError, KeyError, ValueError) as error:
         refuse(f"its description is incomplete or not valid ({error})")

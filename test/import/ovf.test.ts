@@ -1,4 +1,7 @@
+import { execFileSync } from "node:child_process";
+import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
+import { describe } from "../../cli/operations/import/sources";
 import { systemOf } from "../../cli/operations/import/sources/rules/systems";
 import { emptyDisk, type Planned, planned, said } from "./support/planned";
 import { scratch } from "./support/world";
@@ -30,18 +33,29 @@ const PLAIN = {
 type Parts = Partial<typeof PLAIN>;
 const TWO = { files: `${PLAIN.files}<File ovf:id="b" ovf:href="b.img"/>` };
 
-async function plan(t: ExecutionContext, parts: Parts): Promise<Planned> {
+function textOf(parts: Parts): string {
   const { cards, disks, drives, files, hardware, sections, system } = { ...PLAIN, ...parts };
-  const at = scratch(t);
-  emptyDisk(at("a 1.img"), 8);
-  emptyDisk(at("b.img"), 16);
-  const text = `<Envelope xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1" xmlns:vmw="http://www.vmware.com/schema/ovf">
+  return `<Envelope xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1" xmlns:vmw="http://www.vmware.com/schema/ovf">
     <References>${files}</References><DiskSection>${disks}</DiskSection>
     <VirtualSystem ovf:id="app">${system}<VirtualHardwareSection>
       ${item(3, { VirtualQuantity: 2 })}${item(4, { AllocationUnits: "byte * 2^30", VirtualQuantity: 1 })}${drives}${cards}${hardware}
     </VirtualHardwareSection>${sections}</VirtualSystem></Envelope>`;
-  return (await planned(at(""), { "vm.ovf": text }))[0]!;
 }
+
+async function plan(t: ExecutionContext, parts: Parts): Promise<Planned> {
+  const at = scratch(t);
+  emptyDisk(at("a 1.img"), 8);
+  emptyDisk(at("b.img"), 16);
+  return (await planned(at(""), { "vm.ovf": textOf(parts) }))[0]!;
+}
+
+const nutanix = (key: string, value: string): string =>
+  `<NtnxConfig key="${key}" value="${value}"/>`;
+const xen = (name: string, value: string): string =>
+  `<VirtualSystemOtherConfigurationData Name="${name}"><Value>${value}</Value></VirtualSystemOtherConfigurationData>`;
+const bootOrder = (type: string): Parts => ({
+  sections: `<BootOrderSection instanceId="9" type="${type}"/><BootOrderSection instanceId="a" type="disk"/>`,
+});
 
 const box = (hardware: string): Parts => ({
   sections: `<Machine ovf:required="false"><Info/><Hardware>${hardware}</Hardware></Machine>`,
@@ -87,6 +101,40 @@ for (const [parts, expected] of [
   [{ hardware: config("guestinfo.hostname", "a", "ExtraConfig") }, /^note: it gets settings/],
   [{ drives: disk("a") + disk("a") }, /^blocked: two disks come from one file/],
   [{ system: '<OperatingSystemSection vmw:osType="arm-ubuntu-64"/>' }, /^blocked: .*not an x86/],
+  [
+    { sections: `<NtnxVtpmSection>${nutanix("vtpmEnabled", "True")}</NtnxVtpmSection>` },
+    /^blocked: it has a TPM/,
+  ],
+  [{ hardware: nutanix("warp", "9") }, /^note: the import doesn't know warp/],
+  [{ hardware: xen("PV_bootloader", "pygrub") }, /^blocked: it boots a kernel from its host/],
+  [{ hardware: xen("platform", "nx=true;warp=9;") }, /^note: .* know platform\.warp\./],
+  [
+    { hardware: config("firmware", "efi") + config("Firmware", "bios") },
+    /^note: .* has firmware more than once/,
+  ],
+  [{ hardware: item(4, { VirtualQuantity: 64 }) }, /^note: .* has memory more than once/],
+  [{ hardware: config("vhv.enable", "FALSE", "ExtraConfig") }, /^note: if it has/],
+  [
+    { hardware: config("usb.autoConnect.device0", "0x1:0x2", "ExtraConfig") },
+    /^blocked: .*device of its host/,
+  ],
+  [
+    { hardware: config("ethernet0.address", "00:50:56:00:00:01", "ExtraConfig") },
+    /^note: .*move: ethernet0\.address/,
+  ],
+  [
+    { cards: item(10, { Address: "00:50:56:00:01" }) },
+    /^note: .*isn't valid \(.*: 00:50:56:00:01\)/,
+  ],
+  [{ cards: item(10, { Address: "{type=pci, slot=0x03}" }) }, /^note: if it has/],
+  [bootOrder("net"), /^note: it tries the network/],
+  [bootOrder("cdrom"), /^note: if it has/],
+  [
+    box(
+      '<Boot><Order position="2" device="HardDisk"/><Order position="1" device="Network"/></Boot>',
+    ),
+    /^note: it tries the network/,
+  ],
   [{ system: "" }, /^note: its source doesn't name its system/],
   [box('<TrustedPlatformModule type="v2_0"/>'), /^blocked: it has a TPM/],
   [box('<TrustedPlatformModule type="None"/><Warp/>'), /^note: .* know VirtualBox's Warp\./],
@@ -171,6 +219,72 @@ test("oVirt's firmware, boot disk, buses and MAC addresses move", async (t) => {
   });
 });
 
+test("Nutanix's firmware and processors move", async (t) => {
+  const server = await plan(t, {
+    hardware: nutanix("num_sockets", "2") + nutanix("num_vcpus_per_socket", "3"),
+    sections: `<NtnxBootOrderSection>${nutanix("uefi_boot", "True")}${nutanix("secure_boot", "False")}</NtnxBootOrderSection>`,
+  });
+  t.like(server, { blockers: [], firmware: "uefi", secureBoot: false, flavor: "imported-6c-1g" });
+});
+
+test("XenServer's firmware and boot disk move", async (t) => {
+  const server = await plan(t, {
+    ...TWO,
+    disks: `${PLAIN.disks}<Disk isBootable="true" ovf:diskId="b" ovf:fileRef="b"/>`,
+    drives: disk("a") + disk("b"),
+    hardware:
+      xen("HVM_boot_params", "order=dc;firmware=uefi") + xen("platform", "secureboot=true;"),
+  });
+  t.like(server, {
+    blockers: [],
+    firmware: "uefi",
+    secureBoot: true,
+    disks: [{ sourceBytes: 16 << 20 }],
+  });
+});
+
+test("other spellings of Secure Boot, a MAC address and an empty disk's size", async (t) => {
+  const server = await plan(t, {
+    drives: disk("a") + item(17, { AllocationUnits: "byte*1024*1024", VirtualQuantity: 2048 }),
+    cards: item(10, { Address: "0:50:56:a:b:c" }),
+    hardware: config("firmware", "efi") + config("uefi.secureBoot.enabled", "true"),
+  });
+  t.like(server, {
+    secureBoot: true,
+    disks: [{ sizeGiB: 1 }, { from: { blank: true }, sizeGiB: 2 }],
+    ports: [{ mac: "00:50:56:0a:0b:0c" }],
+  });
+});
+
+test("a descriptor's bytes decide its encoding", async (t) => {
+  const at = scratch(t);
+  emptyDisk(at("a 1.img"), 8);
+  const text = (encoding: string, name = "日本"): string =>
+    `<?xml version="1.0" encoding="${encoding}"?>\r\n${textOf({ sections: `<Name>${name}</Name>` })}`;
+  for (const bytes of [
+    Buffer.from(text("utf-16")),
+    Buffer.from(`\n${text("UTF-8")}`),
+    Buffer.from(`\ufeff${text("UTF-8")}`, "utf16le"),
+    Buffer.from(text("Shift_JIS", "\x93\xfa\x96\x7b"), "latin1"),
+  ]) {
+    fs.writeFileSync(at("vm.ovf"), bytes);
+    t.like(await describe([at("vm.ovf")], {}), { projects: [{ servers: [{ name: "日本" }] }] });
+  }
+});
+
+test("an archive's manifest counts under any name, also from sha256sum", async (t) => {
+  const at = scratch(t);
+  emptyDisk(at("a 1.img"), 8);
+  fs.writeFileSync(at("vm.ovf"), textOf({}));
+  fs.writeFileSync(at("sums.mf"), `${"A".repeat(64)}  a 1.img\r\n`);
+  execFileSync("tar", ["-cf", "vm.ova", "vm.ovf", "sums.mf", "a 1.img"], { cwd: at("") });
+  t.like(await describe([at("vm.ova")], {}), {
+    projects: [{ servers: [{ disks: [{ from: { checksum: `sha256:${"a".repeat(64)}` } }] }] }],
+  });
+  execFileSync("tar", ["-czf", "vm.ova", "vm.ovf"], { cwd: at("") });
+  await t.throwsAsync(describe([at("vm.ova")], {}), { message: /Fix: unpack it with tar -xf/ });
+});
+
 test("a descriptor of OVF 0.9 is named as that", async (t) => {
   const text = '<Envelope xmlns="http://www.vmware.com/schema/ovf/1/envelope"/>';
   await t.throwsAsync(planned(scratch(t)(""), { "vm.ovf": text }), {
@@ -187,5 +301,10 @@ test("a system is known by any maker's name for it", (t) => {
     for (const name of names.split(" ")) t.is(systemOf([name]), system, name);
   t.is(systemOf(["otherGuest", "CentOS 7"], 1), "linux");
   t.is(systemOf(["otherGuest", "IOSv"], 100), "other");
+  for (const name of ["CentOS x86_64", "Photon OS x64", "Wind River Linux 9"])
+    t.is(systemOf([name]), "linux", name);
+  t.is(systemOf(["Windows Media Server"]), "windows");
+  for (const name of ["Mac OS X", "OS/2 Warp", "OS2Warp45", "WindowsMe"])
+    t.is(systemOf([name]), "other", name);
   t.is(systemOf([]), undefined);
 });

@@ -73,6 +73,12 @@ for (const [changes, expected, end] of [
   [{ unused0: "fast:vm-100-disk-7" }, /^note: .*stays behind \(unused0: fast:vm-100-disk-7\)/],
   [{ ide2: "local:iso/tools.iso,media=cdrom" }, /^note: the media .*tools\.iso/],
   [{ boot: "order=net0" }, /^note: it boots from none of its disks/],
+  [{ boot: "order=net0;scsi0" }, /^note: it tries the network or a medium before its disks/],
+  [{ boot: "nc" }, /^note: it tries the network .*\(boot: nc\)/],
+  [{ boot: "order=ide0;scsi0", ide0: "local:iso/a.iso,media=cdrom" }, /^note: it tries the net/],
+  [{ ipconfig0: "ip=192.0.2.256/24" }, /^note: .*isn't valid \(net0: 192\.0\.2\.256\)/],
+  [{ net0: "virtio=33:00:00:00:00:01,bridge=a" }, /^blocked: a card has a multicast MAC/],
+  [card("tag=1,tag=2"), /^note: its description has net0 tag more than once/],
   [{ cipassword: "hunter2" }, /^note: cloud-init .*\(cipassword\)[^2]*$/],
   [{ localtime: "1" }, /^note: its hardware clock has local time/],
   [{ hookscript: "local:snippets/a.sh" }, /^note: .*\(hookscript\)/],
@@ -116,6 +122,7 @@ test("Secure Boot needs UEFI and its keys", async (t) => {
   const efidisk0 = "fast:vm-100-disk-9,efitype=4m,pre-enrolled-keys=1";
   t.true((await plan(t, { bios: "ovmf", efidisk0 })).secureBoot);
   t.false((await plan(t, { efidisk0 })).secureBoot);
+  t.false((await plan(t, { bios: "ovmf", efidisk0: efidisk0.replace("4m", "2m") })).secureBoot);
   t.false((await plan(t, { bios: "ovmf", efidisk0: "fast:vm-100-disk-9" })).secureBoot);
 });
 
@@ -166,4 +173,14 @@ test("disks with one name on two storages are never taken for each other", async
     "101.conf": textOf({ name: "twin", scsi0: "fast:vm-101-disk-0" }),
   });
   t.regex(said(second!), /^blocked: two disks come from one file \(scsi0 of app and scsi0/);
+});
+
+test("an empty drive or a card after the disks doesn't change how it boots", async (t) => {
+  for (const boot of ["order=ide2;ide3;scsi0;net0", "dcn"]) {
+    const drives = { ide2: "none,media=cdrom", ide3: "fast:vm-100-cloudinit,media=cdrom" };
+    t.notRegex(
+      said(await plan(t, { boot, ipconfig0: "ip=dhcp,ip6=auto", ...drives })),
+      /boot|valid/,
+    );
+  }
 });

@@ -6,7 +6,7 @@ import { GIB } from "../tools";
 import { type Fact, verdicts } from "./rules/facts";
 import { hardwareOf } from "./rules/hardware";
 import { labelsOf } from "./rules/labels";
-import { type Drive, fitsDescription, type Machine } from "./rules/model";
+import { type Card, type Drive, fitsDescription, type Machine } from "./rules/model";
 
 /** Turns the VMs of a hypervisor into a plan. A reader only fills in a Machine. The rules decide the rest, for all sources alike. */
 
@@ -60,6 +60,14 @@ function diskFacts(machines: readonly Machine[]): (machine: Machine) => Fact[] {
     });
 }
 
+const cardFacts = ({ isConnected, label, mac = "", unreadable = [] }: Card): Fact[] => [
+  ...(isConnected === false ? [{ kind: "unplugged", what: label } as const] : []),
+  ...(Number.parseInt(mac, 16) & 1
+    ? [{ kind: "multicast", what: `${label}: ${mac}` } as const]
+    : []),
+  ...unreadable.map((text): Fact => ({ kind: "unreadable", what: `${label}: ${text}` })),
+];
+
 function portNotes({ cards }: Machine): string[] {
   if (cards.length === 0)
     return ["it has no port. Add one under ports, or write the plan with --network"];
@@ -76,10 +84,13 @@ function planned(
   const { cards, disks, id, name, outage, proxmoxVm, running = true, system } = machine;
   const { buses, facts: changes, properties, ...hardware } = hardwareOf(machine);
   const { facts: lost, ...labels } = labelsOf(machine);
-  const unplugged = cards
-    .filter(({ isConnected }) => isConnected === false)
-    .map(({ label }): Fact => ({ kind: "unplugged", what: label }));
-  const found = verdicts([...machine.facts, ...more, ...changes, ...unplugged, ...lost]);
+  const found = verdicts([
+    ...machine.facts,
+    ...more,
+    ...changes,
+    ...cards.flatMap(cardFacts),
+    ...lost,
+  ]);
   const blockers = [...(machine.blockers ?? []), ...found.blockers].map(printable);
   if (disks.length + blockers.length === 0)
     blockers.push("it has no disk. Fix: remove it from the plan");

@@ -3,13 +3,14 @@ import { printable } from "../../../../components/util/text";
 import { digest, MIB, need, output } from "../tools";
 import { diskOf, type OvfDisk, type Package, unused } from "./ovf/disks";
 import { cardsOf, idOf, is, itemFacts, itemsOf } from "./ovf/items";
+import { readMakers } from "./ovf/makers";
 import { sectionFacts } from "./ovf/sections";
 import { readVirtualBox } from "./ovf/virtualbox";
 import { all, bytesOf, type Element, Invalid, one, pairs, textOf } from "./ovf/xml";
-import { type Fact, isOn } from "./rules/facts";
+import { type Fact, isOn, repeated } from "./rules/facts";
 import { type Machine, ranked } from "./rules/model";
 import { isForeign, systemOf } from "./rules/systems";
-import { inBootOrder, readSettings } from "./vmware/settings";
+import { bootFacts, inBootOrder, readSettings } from "./vmware/settings";
 
 /** The VMs of an OVA or OVF file, after DMTF's DSP0243. */
 
@@ -86,7 +87,16 @@ function guestOf(system: Element): Pick<Machine, "facts" | "system" | "systemVer
   };
 }
 
-/** The disks that VMware or oVirt boots from. */
+/** The settings, processors and memory that it has twice. */
+const repetitions = (settings: readonly Element[], items: readonly Element[]): Fact[] =>
+  repeated([
+    ...settings.map(({ attributes: { key = "", value } }) => [key, value] as const),
+    ...(["cpu", "memory"] as const).flatMap((kind) =>
+      items.filter(is(kind)).map((item) => [kind, textOf(item, "VirtualQuantity")] as const),
+    ),
+  ]);
+
+/** The disks that VMware, oVirt or XenServer boots from. */
 function bootDisks(system: Element, disks: readonly OvfDisk[]): (OvfDisk | undefined)[] {
   const rankOf = ({ item }: OvfDisk): number => Number(textOf(item, "BootOrder") ?? 0);
   return [
@@ -110,26 +120,32 @@ async function machineOf(source: Package, lineage: Lineage, id: string): Promise
       .map((item) => diskOf(source, item, items, (key) => properties.get(key))),
   );
   const disks = found.flatMap(({ disk }) => disk ?? []);
-  const settings = (tag: string): Record<string, string> =>
-    pairs([...all(system, tag), ...all(hardware, tag)]);
+  const settings = (tag: string): Element[] => [...all(system, tag), ...all(hardware, tag)];
+  const [config, extras] = [settings("Config"), settings("ExtraConfig")];
   const named = bootDisks(system, disks);
-  const order = inBootOrder(disks, named, settings("ExtraConfig"));
-  const board = readSettings(settings("Config"), settings("ExtraConfig"));
+  const order = inBootOrder(disks, named, pairs(extras));
+  const board = readSettings(pairs(config), pairs(extras));
+  const makers = readMakers(system);
   const guest = guestOf(system);
   const own = one(system, "Machine");
   const cards = cardsOf(items, one(system, "NetworkConnectionSection"));
   const virtualBox = own && readVirtualBox(own, found.length, cards);
   const facts = [
-    ...[order, board, guest, ...found].flatMap((each) => each.facts),
+    ...[order, board, makers, guest, ...found].flatMap((each) => each.facts),
     ...(virtualBox?.facts ?? []),
     ...variants,
     ...[...lineage, ...(hardware ? [hardware] : [])].flatMap(sectionFacts),
     ...items.flatMap(itemFacts),
+    ...repetitions(config, items),
+    ...repetitions(extras, []),
   ];
   if (alternatives.length > 0)
     facts.push({ kind: "deployment", what: "its first VirtualHardwareSection" });
-  if (named.length > 0 && !named.some(Boolean))
-    facts.push({ kind: "bootOther", what: "bootOptions.bootOrder" });
+  const isLoaded = facts.some(({ kind }) => kind === "medium");
+  const entries = all(system, "BootOrderSection").map(
+    ({ attributes: { type } }, i) => named[i] ?? (type === "net" || (type !== "disk" && isLoaded)),
+  );
+  facts.push(...bootFacts(entries));
   return {
     id,
     name: textOf(system, "Name") ?? ((system.attributes.id ?? "") || id),
@@ -142,6 +158,7 @@ async function machineOf(source: Package, lineage: Lineage, id: string): Promise
     ...board,
     ...(textOf(system, "CustomEmulatedMachine")?.includes("q35") && { chipset: "q35" }),
     ...OVIRT_BOARDS[textOf(system, "BiosType") ?? ""],
+    ...makers,
     // The firmware passes over an empty disk.
     disks: ranked(order.disks, [order.disks.find(({ from }) => !("blank" in from))]),
     cards,

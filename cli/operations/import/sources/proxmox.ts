@@ -1,4 +1,3 @@
-import * as net from "node:net";
 import * as path from "node:path";
 import { readText } from "../../../../components/config/text-file";
 import type { From } from "../plan";
@@ -7,8 +6,15 @@ import { measured } from "./machine";
 import { findVolume } from "./qemu-server/copies";
 import { CARD_MODELS, DRIVE, factsOf, sectionFacts } from "./qemu-server/keys";
 import { bytesOf, decoded, sectionsOf, type Setting } from "./qemu-server/parse";
-import { type Fact, isOn } from "./rules/facts";
-import { type Card, type Controller, type Machine, macOf, ranked } from "./rules/model";
+import { type Fact, isOn, repeated } from "./rules/facts";
+import {
+  addressesOf,
+  type Card,
+  type Controller,
+  type Machine,
+  macOf,
+  ranked,
+} from "./rules/model";
 
 /** A VM of Proxmox VE, from its file in /etc/pve/qemu-server. */
 
@@ -53,6 +59,21 @@ function notCopied(drive: Setting): Fact[] | undefined {
   return volume.startsWith("/dev/") ? [{ kind: "hostDisk", what }] : undefined;
 }
 
+/** Whether the firmware finds something to boot from before it comes to a disk. */
+function bootsOtherFirst(
+  settings: Settings,
+  devices: readonly string[],
+  disks: readonly Setting[],
+): boolean {
+  const first = devices
+    .flatMap((name) => settings.get(name) ?? [])
+    .find(
+      (each) =>
+        !DRIVE.test(each.key) || disks.includes(each) || notCopied(each)![0]?.kind === "medium",
+    );
+  return first !== undefined && !disks.includes(first);
+}
+
 function drivesOf(settings: Settings): { disks: Setting[]; facts: Fact[] } {
   const drives = like(settings, DRIVE).sort(
     (a, b) => BUSES.indexOf(busOf(a)) - BUSES.indexOf(busOf(b)),
@@ -71,6 +92,15 @@ function drivesOf(settings: Settings): { disks: Setting[]; facts: Fact[] } {
     facts.push({ kind: "bootOther", what: `boot: ${boot!.text}` });
   else if (named.length === 0 && disks.length > 1)
     facts.push({ kind: "bootGuess", what: disks[0]!.key });
+  const byLetter: Readonly<Record<string, readonly Setting[]>> = {
+    c: disks,
+    d: drives.filter((each) => !disks.includes(each)),
+    n: like(settings, /^net\d+$/),
+  };
+  const devices =
+    order ?? letters.match(/./g)!.flatMap((each) => byLetter[each]?.map(({ key }) => key) ?? []);
+  if (fromDisk && disks.length > 0 && bootsOtherFirst(settings, devices, disks))
+    facts.push({ kind: "bootFirst", what: `boot: ${boot!.text}` });
   return { disks: ranked(disks, named), facts };
 }
 
@@ -84,10 +114,10 @@ function cardOf({ key, options, place, value }: Setting, settings: Settings): Ca
   return {
     label: key,
     network: [options.bridge ?? "default", options.tag].filter(Boolean).join("."),
-    mac: macOf(address),
-    addresses: [given?.ip, given?.ip6]
-      .map((each) => each?.split("/")[0] ?? "")
-      .filter((each) => net.isIP(each)),
+    ...addressesOf(
+      address,
+      [given?.ip, given?.ip6].filter((each) => !/^(auto|dhcp|manual)$/i.test(each ?? "")),
+    ),
     model: (named ?? options.model ?? value).replace(/^e1000-.*/, "e1000"),
     isConnected: !isOn(options.link_down),
   };
@@ -113,7 +143,9 @@ function firmwareOf(
   settings: Settings,
 ): Pick<Machine, "chipset" | "clock" | "facts" | "firmware" | "secureBoot"> {
   const isUefi = settings.get("bios")?.value.toLowerCase() === "ovmf";
-  const secureBoot = isUefi && isOn(settings.get("efidisk0")?.options["pre-enrolled-keys"]);
+  const { efitype = "2m", "pre-enrolled-keys": hasKeys } = settings.get("efidisk0")?.options ?? {};
+  // Proxmox's firmware of 2 MiB has no Secure Boot.
+  const secureBoot = isUefi && efitype.toLowerCase() === "4m" && isOn(hasKeys);
   const localTime = settings.get("localtime");
   return {
     firmware: isUefi ? "uefi" : "bios",
@@ -135,7 +167,6 @@ export async function readProxmox(text: string, file: string, locate: Locate): P
     );
   const [drives, firmware] = [drivesOf(settings), firmwareOf(settings)];
   const ostype = get("ostype")?.toLowerCase() ?? "other";
-  const repeated = main.settings.filter((each) => get(each.key) !== each.text);
   return {
     id: digest(settings.get("smbios1")?.options.uuid ?? file, path.basename(file)),
     name: (get("name") ?? "") || `vm-${path.parse(file).name}`,
@@ -166,7 +197,7 @@ export async function readProxmox(text: string, file: string, locate: Locate): P
       ...drives.facts,
       ...firmware.facts,
       ...[...settings.values()].flatMap(factsOf),
-      ...repeated.map(({ key }): Fact => ({ kind: "repeated", what: key })),
+      ...repeated(main.settings.map((each) => [each.key, each.text])),
       ...others.flatMap(sectionFacts),
     ],
   };

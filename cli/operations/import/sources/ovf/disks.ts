@@ -18,12 +18,12 @@ export interface Package {
 
 export interface OvfDisk extends Attached {
   readonly item: Element;
-  /** oVirt's mark. */
+  /** oVirt's and XenServer's mark. */
   readonly boots: boolean;
 }
 
 const attribute = vocabulary({
-  carried: "(capacity)?allocationUnits boot capacity disk-interface diskId fileRef",
+  carried: "(capacity)?allocationUnits boot capacity disk-interface diskId fileRef isBootable",
   harmless: `
     actual_size cinder_volume_type description disk-(alias|description|type) disk_storage_type=(CINDER|IMAGE|MANAGED_BLOCK_STORAGE)
     format incremental-backup pass-discard populatedSize required size uuid vm_snapshot_id volume-(format|type) wipe-after-delete
@@ -60,14 +60,15 @@ function capacityOf(
   const label = labelOf(item);
   if (disk?.attributes.capacity) {
     const { allocationUnits = "byte", capacity, capacityAllocationUnits } = disk.attributes;
-    const quantity = capacity.replace(
-      /^\$\{(.*)\}$/,
-      (whole, key: string) => valueOf(key) ?? whole,
-    );
-    return bytesOf(quantity, capacityAllocationUnits ?? allocationUnits, label);
+    const number = capacity.replace(/^\$\{(.*)\}$/, (whole, key: string) => valueOf(key) ?? whole);
+    return bytesOf(number, capacityAllocationUnits ?? allocationUnits, label);
   }
-  const units = textOf(item, "VirtualQuantityUnits");
-  if (units?.startsWith("byte")) return bytesOf(textOf(item, "VirtualQuantity"), units, label);
+  const quantity = textOf(item, "VirtualQuantity");
+  // With a file, the quantity often counts the disks.
+  const units =
+    textOf(item, "VirtualQuantityUnits") ??
+    (textOf(item, "HostResource") ? undefined : textOf(item, "AllocationUnits"));
+  if (quantity && units && /byte|^[kmgt]i?b$/i.test(units)) return bytesOf(quantity, units, label);
   // Cloud Director's.
   const mebibytes = one(item, "HostResource")?.attributes.capacity;
   return mebibytes ? bytesOf(mebibytes, "MiB", label) : undefined;
@@ -109,7 +110,7 @@ export async function diskOf(
     ...attachmentOf(item, items, attributes["disk-interface"]),
     label,
     item,
-    boots: isOn(attributes.boot),
+    boots: isOn(attributes.boot ?? attributes.isBootable),
   };
   if (!file) {
     const lost = disk ? attributes.fileRef : textOf(item, "HostResource");

@@ -1,6 +1,5 @@
-import * as net from "node:net";
 import { type Fact, isOn, OFF, vocabulary } from "../rules/facts";
-import { type Card, type Controller, macOf } from "../rules/model";
+import { addressesOf, type Card, type Controller } from "../rules/model";
 import { deviceFacts } from "../vmware/settings";
 import { all, type Element, isRequired, one, pairs, textOf } from "./xml";
 
@@ -76,7 +75,7 @@ const device = vocabulary(
 const field = vocabulary({
   carried: `
     Address AddressOnParent AllocationUnits AutomaticAllocation BootOrder Config Connection Device HostResource InstanceID IsPlugged Linked
-    MACAddress Parent ResourceSubType ResourceType Type VirtualQuantity(Units)? cpu_per_socket num_of_sockets threads_per_cpu`,
+    MACAddress NtnxConfig Parent ResourceSubType ResourceType Type VirtualQuantity(Units)? cpu_per_socket num_of_sockets threads_per_cpu`,
   harmless: `
     Alias ApplicationList AutomaticDeallocation Caption ConsumerVisibility CoresPerSocket CreationDate Description ElementName LastModified
     last_modified_date MappingBehavior max_num_of_vcpus Name OtherResourceType PoolID SinglePciQxl SnapshotId SpecParams speed StorageId
@@ -162,14 +161,16 @@ export function cardsOf(items: readonly Element[], connections: Element | undefi
       ipAddress ?? textOf(more, "IpAddress"),
       secondaryIpAddress ?? textOf(more, "SecondaryIpAddress"),
     ];
+    // oVirt puts the PCI slot there, in braces.
+    const address = /^[^{].*/s.exec(textOf(item, "Address") ?? "")?.[0];
     const model = textOf(item, "ResourceSubType")?.toLowerCase().split(/[\s,]/)[0];
     return {
       label: labelOf(item),
       network: textOf(item, "Connection") ?? "default",
-      mac: macOf(
-        textOf(item, "MACAddress") ?? textOf(item, "Address") ?? textOf(more, "MACAddress"),
+      ...addressesOf(
+        textOf(item, "MACAddress") ?? address ?? textOf(more, "MACAddress"),
+        addresses,
       ),
-      addresses: addresses.filter((each): each is string => net.isIP(each ?? "") > 0),
       model: model && (OVIRT_CARDS[model] ?? model.replace(/32$|vrdma$|(?<=^virtio).*/, "")),
       isConnected: isConnected(item) && isOn(textOf(more, "IsConnected") ?? "1"),
     };

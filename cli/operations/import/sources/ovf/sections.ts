@@ -6,10 +6,11 @@ import { all, type Element, isRequired } from "./xml";
 const section = vocabulary({
   carried: `
     (Annotation|BootOrder|DeploymentOption|Disk|GuestCustomization|NetworkConnection|OperatingSystem|Product|VirtualHardware)Section
+    Ntnx(BootOrderSection|Config|VtpmSection) VirtualSystemOtherConfigurationData
     Config ExtraConfig (EthernetPort|Storage)?Item Machine Name References VirtualSystem(Collection)?`,
   harmless: `
     (Customization|IpAssignment|LeaseSettings|MigrationUpgradeRequisites|Network|VirtualDeviceGroup)Section Info Link Strings System`,
-  encrypted: "EncryptionSection",
+  encrypted: "(Encryption|Security)Section",
   environment: "(EnvironmentFiles|Install|vServiceDependency)Section",
   license: "EulaSection",
   limits: "ResourceAllocationSection",

@@ -1,5 +1,5 @@
 import { type Fact, isOn, type Judge, vocabulary } from "../rules/facts";
-import { type Card, type Machine, macOf } from "../rules/model";
+import { addressesOf, type Card, type Machine } from "../rules/model";
 import { all, type Element, one } from "./xml";
 
 /** VirtualBox's section vbox:Machine. It knows more than the standard's items, and VirtualBox itself prefers it. */
@@ -12,9 +12,9 @@ const machinePart = vocabulary({
 });
 
 const hardwarePart = vocabulary({
-  carried: "BIOS Chipset Firmware Network RTC StorageControllers",
+  carried: "BIOS Boot Chipset Firmware Network RTC StorageControllers",
   harmless: `
-    Boot Clipboard CPU Display DragAndDrop DVDDrive EmulatedUSB FloppyDrive Frontend Guest GuestProperties HID HPET IO Memory Paravirt
+    Clipboard CPU Display DragAndDrop DVDDrive EmulatedUSB FloppyDrive Frontend Guest GuestProperties HID HPET IO Memory Paravirt
     Recording RemoteDisplay SATAController VideoCapture VideoRecording x86 AudioAdapter HostPci LPT SharedFolders TrustedPlatformModule
     UART USB USBController Iommu`,
 });
@@ -51,7 +51,7 @@ function cardOf(adapter: Element, standard: Card | undefined): Card {
   return {
     label: labelOf(adapter),
     network: (mode?.attributes.name ?? "") || (standard?.network ?? mode?.tag ?? "default"),
-    mac: macOf(MACAddress) ?? standard?.mac,
+    ...addressesOf((MACAddress ?? "") || standard?.mac, []),
     model: type
       .toLowerCase()
       .replace(/^am79c97.*/, "pcnet")
@@ -109,6 +109,11 @@ export function readVirtualBox(
     .filter(({ attributes }) => attributes.type === "HardDisk");
   if (attached.length > disks)
     facts.push({ kind: "missingDisk", what: `expected ${attached.length}, got ${disks}` });
+  const [first] = all(hardware, "Boot/Order")
+    .map(({ attributes }) => attributes)
+    .filter(({ device = "" }) => ["HardDisk", "Network"].includes(device))
+    .sort((a, b) => Number(a.position) - Number(b.position));
+  if (first?.device === "Network") facts.push({ kind: "bootFirst", what: "VirtualBox's Boot" });
   const clock = one(hardware, "RTC")?.attributes.localOrUTC;
   return {
     ...(firmware.startsWith("EFI") && { firmware: "uefi" }),

@@ -1,4 +1,4 @@
-import { type Fact, type Judge, OFF, vocabulary } from "../rules/facts";
+import { type Fact, type Judge, OFF, repeated, vocabulary } from "../rules/facts";
 import type { Section, Setting } from "./parse";
 
 /** Each key and option of qemu-server's schema, and what it means for an import. */
@@ -121,7 +121,7 @@ const argument = vocabulary(
 );
 
 function optionFacts(setting: Setting): Fact[] {
-  const { key: name, options, rest, text, value } = setting;
+  const { key: name, options, pairs, rest, text, value } = setting;
   if (name === "args")
     return (text.match(/(?<=^|\s)--?[a-z][\w-]*(?=\s|$)/g) ?? ["-"]).flatMap((flag) =>
       argument(flag.replace("--", "-"), "", `args ${flag}`),
@@ -130,6 +130,7 @@ function optionFacts(setting: Setting): Fact[] {
   if (!judge) return [];
   return [
     ...(value ? judge("value", value, `${name} ${value}`) : []),
+    ...repeated(pairs.map(([option, given]) => [`${name} ${option}`, given])),
     ...rest.map((part): Fact => ({ kind: "unknown", what: `${name} ${part}` })),
     ...Object.entries(options).flatMap(([option, given]) =>
       judge(option, given, `${name} ${option}`).map((fact) =>

@@ -10,6 +10,8 @@ export interface Setting {
   readonly value: string;
   /** The parts with a name. */
   readonly options: Readonly<Record<string, string | undefined>>;
+  /** The same, with each one that is repeated. */
+  readonly pairs: readonly (readonly [name: string, value: string])[];
   /** Further parts without a name. */
   readonly rest: readonly string[];
 }
@@ -35,12 +37,11 @@ function settingOf(line: string, place: string): Setting {
   const [value = "", ...rest] = parts.flatMap(([name, given]) =>
     name && given === undefined ? name : [],
   );
-  const options = Object.fromEntries(
-    parts.flatMap(([name, given]) =>
-      given === undefined ? [] : [[name.toLowerCase(), given] as const],
-    ),
+  const pairs = parts.flatMap(([name, given]) =>
+    given === undefined ? [] : [[name.toLowerCase(), given] as const],
   );
-  return { key: key === "cdrom" ? "ide2" : key, place, text: text!, value, options, rest };
+  const options = Object.fromEntries(pairs);
+  return { key: key === "cdrom" ? "ide2" : key, place, text: text!, value, options, pairs, rest };
 }
 
 export function sectionsOf(text: string, file: string): [Section, ...Section[]] {

@@ -15,6 +15,7 @@ const BLOCKERS = {
   inaccessible: "its host doesn't report its state (%). Fix: connect the host and its datastores",
   missingDisk:
     "its export lacks disks (%). Fix: attach them to a SATA controller, and export it again",
+  multicast: "a card has a multicast MAC address (%), which libvirt refuses. Fix: give it another",
   noData:
     "its boot disk has no data (%). Fix: export it with its disks, or install it on a new server",
   persistentMemory: "it has persistent memory (%). Fix: move the data to a disk, and remove it",
@@ -33,6 +34,8 @@ const BLOCKERS = {
 
 const NOTES = {
   blank: "a disk has no data (%), and becomes an empty volume",
+  bootFirst:
+    "it tries the network or a medium before its disks (%). The new server boots from its first disk",
   bootGuess: "its source names no disk to boot from, so the plan takes %. Check the order of disks",
   bootOther: "it boots from none of its disks (%). The new server boots from its first disk",
   changedHardware:
@@ -74,6 +77,7 @@ const NOTES = {
   unknownSystem:
     "its source doesn't name its system. If that is neither Linux nor Windows, set system to other, convert and adjust to false, and each disk's bus. For Windows, set system to windows and adjust to false",
   unplugged: "a card was unplugged (%), so its port has enabled: false",
+  unreadable: "the plan leaves out an address that isn't valid (%). Set it in the port",
   volatile: "a disk discards its changes when the VM stops (%). The new volume keeps them",
   watchdog: "its watchdog doesn't move (%). Set hw_watchdog_action in the boot disk's properties",
 } as const;
@@ -96,6 +100,12 @@ export function verdicts(facts: readonly Fact[]): Record<"blockers" | "notes", s
     });
   return { blockers: lines(BLOCKERS), notes: lines(NOTES) };
 }
+
+/** The keys that have different values. Keys have no case. */
+export const repeated = (pairs: readonly (readonly [key: string, value: unknown])[]): Fact[] =>
+  [...Map.groupBy(pairs, ([key]) => key.toLowerCase()).values()]
+    .filter((group) => new Set(group.map(([, value]) => value)).size > 1)
+    .map((group) => ({ kind: "repeated", what: group[0]![0] }));
 
 /** Spellings of a switch, for the patterns of a vocabulary. */
 export const OFF = "(0|off|no|false|none|)";

@@ -1,3 +1,4 @@
+import * as net from "node:net";
 import type { From, Server } from "../../plan";
 import type { Fact } from "./facts";
 
@@ -41,6 +42,8 @@ export interface Card {
   readonly network: string;
   readonly mac?: string | undefined;
   readonly addresses?: readonly string[];
+  /** What its source gives as a MAC or IP address, but isn't one. */
+  readonly unreadable?: readonly string[];
   /** In small letters. Nova's name, where it has the model. */
   readonly model?: string | undefined;
   readonly isConnected?: boolean | undefined;
@@ -79,8 +82,25 @@ export interface Machine {
 
 /** `00:50:56:aa:bb:cc`, from any of its spellings. */
 export function macOf(text = ""): string | undefined {
-  const digits = text.trim().replace(/[:.-]/g, "").toLowerCase();
+  const parts = text.trim().toLowerCase().split(/[:.-]/);
+  // Some systems leave out a byte's leading zero.
+  const digits = parts
+    .map((each) => (parts.length === 6 && each ? each.padStart(2, "0") : each))
+    .join("");
   return /^[\da-f]{12}$/.test(digits) ? digits.match(/../g)!.join(":") : undefined;
+}
+
+/** A card's addresses, from its source's texts. */
+export function addressesOf(
+  mac: string | undefined,
+  texts: readonly (string | undefined)[],
+): Pick<Card, "addresses" | "mac" | "unreadable"> {
+  const given = texts.flatMap((each) => each?.split("/")[0] ?? []).filter(Boolean);
+  return {
+    mac: macOf(mac),
+    addresses: given.filter((each) => net.isIP(each)),
+    unreadable: [...(mac && !macOf(mac) ? [mac] : []), ...given.filter((each) => !net.isIP(each))],
+  };
 }
 
 /** The items that `ranks` lists come first, in its order. */

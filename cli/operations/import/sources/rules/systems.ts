@@ -4,12 +4,12 @@ import type { Machine } from "./model";
 const NAMES = [
   [
     "other",
-    /bsd|solaris|sunos|illumos|darwin|mac ?os|os ?x|netware|os\/?2|ecomstation|(?<![a-z])(ms|free)?-?dos|unixware|openserver|vmkernel|esxi|qnx|haiku|junos|pfsense|opnsense|win(dows)? ?(3\.?1|95|98|me)(?![\da-z]*\d)/i,
+    /bsd|solaris|sunos|illumos|darwin|mac ?os|(?<![a-z])os ?x(?!86|64)|netware|(?<![a-z])os\/?2|ecomstation|(?<![a-z])(ms|free)?-?dos|unixware|openserver|vmkernel|esxi|qnx|haiku|junos|pfsense|opnsense|win(dows)? ?(3\.?1|95|98|me(?=guest|\b))(?![\da-z]*\d)/i,
   ],
-  ["windows", /windows|^win/i],
+  ["windows", /windows|^win(?!d ?river)/i],
   [
     "linux",
-    /linux|ubuntu|debian|centos|rhel|red ?hat|fedora|suse|sles|oracle|photon|coreos|rhcos|flatcar|alma|rocky|gentoo|mandr[ai]|asianux|euler|kylin|pardus|fusionos|xandros|alpine|^(nld|oes|sjds|crx)/i,
+    /linux|ubuntu|debian|centos|rhel|red ?hat|fedora|suse|sles|oracle|photon|coreos|rhcos|flatcar|alma|rocky|gentoo|mandr[ai]|asianux|euler|kylin|pardus|fusionos|xandros|alpine|wind ?river|^(nld|oes|sjds|crx)/i,
   ],
 ] as const;
 

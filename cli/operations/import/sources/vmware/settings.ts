@@ -9,7 +9,7 @@ export type Settings = Readonly<Record<string, string | undefined>>;
 const config = vocabulary({
   carried: `
     annotation bootOptions.(bootOrder|efiSecureBootEnabled) firmware=(bios|efi) guestId instanceUuid memoryMB motherboardLayout name
-    numCPU`,
+    numCPU uefi.secureBoot.enabled`,
   harmless: `
     (alternateGuestName|autoCoresPerSocket|changeTrackingEnabled|changeVersion|createDate|datastoreUrl|guestAutoLockEnabled)
     (guestFullName|locationId|maxMksConnections|messageBusTunnelEnabled|migrateEncryption|modified|numCoresPerSocket|swapPlacement)
@@ -44,16 +44,18 @@ const extra = vocabulary({
   harmless: `
     (acpi|cbrc|cdrom|checkpoint|cpuid.coresPerSocket|gui|guestInfo|guestOS|guest_rpc|hbr_filter|hpet\\d|isolation|log|migrate|mks|monitor|msg)\\b.*
     (numa.autosize|pciBridge\\d|powerType|RemoteDisplay|replay|sched.swap|snapshot|stealclock|svga|time|tools|toolScripts|toolsInstallManager)\\..*
-    (unity|usb|usb_xhci|ehci|vc|vm|vmci\\d?|vmGenCounter|vmotion|vmsafe|vmware|vmxnet3|vmxstats|virtualHW|viv|vdc|workingDir)\\b.*
+    usb\\b(?!.autoConnect).* (unity|usb_xhci|ehci|vc|vm|vmci\\d?|vmGenCounter|vmotion|vmsafe|vmware|vmxnet3|vmxstats|virtualHW|viv|vdc|workingDir)\\b.*
     (guest|host|user)CPUID\\..* \\w+\\.pciSlotNumber [\\w:]+\\.(ctkEnabled|redo|sasWWID|virtualSSD|autodetect) ctkEnabled disable_acceleration
-    evcCompatibilityMode ethernet\\d+\\.(?!filter).* nvram sched\\.(cpu.latencySensitivity=normal|mem.pin=${OFF}|.*throughputCap=off)
+    evcCompatibilityMode ethernet\\d+\\.(?!filter|address=|generatedAddress=|startConnected=false).*
+    (featMask.vm.hv.capable|usb.autoConnect.\\w+|vhv.enable)=${OFF} nvram sched\\.(cpu.latencySensitivity=normal|mem.pin=${OFF}|.*throughputCap=off)
     softPowerOff disk.enableUUID=${OFF} [\\w:]+\\.sharing=(none|sharingNone)`,
   encrypted: "encryption\\..*",
   firewall: "ethernet\\d+\\.filter.*",
+  hostDevice: "usb.autoConnect\\..*",
   identity: "disk.enableUUID smbios\\..*",
   nested: "featMask.vm.hv.capable vhv.enable",
   sharedDisk: "[\\w:]+\\.sharing",
-  tuning: "bios\\..* (cpuid|featMask|monitor_control|numa|pciPassthru|sched)\\..*",
+  tuning: "bios\\..* (cpuid|ethernet\\d+|featMask|monitor_control|numa|pciPassthru|sched)\\..*",
 });
 
 /** VirtualDevice and its heirs. */
@@ -87,7 +89,7 @@ export const deviceFacts = (label: string, settings: Settings): Fact[] =>
 
 /** Keys have no case. */
 const valueOf = (settings: Settings, key: string): string | undefined =>
-  Object.entries(settings).find(([each]) => each.toLowerCase() === key.toLowerCase())?.[1];
+  Object.entries(settings).findLast(([each]) => each.toLowerCase() === key.toLowerCase())?.[1];
 
 export function readSettings(
   settings: Settings,
@@ -98,7 +100,7 @@ export function readSettings(
     firmware: firmware?.toLowerCase() === "efi" ? "uefi" : "bios",
     secureBoot: isOn(
       valueOf(settings, "bootOptions.efiSecureBootEnabled") ??
-        valueOf(extras, "uefi.secureBoot.enabled"),
+        valueOf({ ...settings, ...extras }, "uefi.secureBoot.enabled"),
     ),
     chipset: settings.motherboardLayout === "acpiHostBridges" ? "q35" : "pc",
     facts: [
@@ -111,6 +113,14 @@ export function readSettings(
 export interface Attached extends Drive {
   /** Such as scsi0:1. */
   readonly slot: string;
+}
+
+/** For each entry of a boot order: its disk, or whether it is a card or a loaded drive. */
+export function bootFacts(entries: readonly (Attached | boolean)[]): Fact[] {
+  const what = "bootOptions.bootOrder";
+  if (entries.length === 0) return [];
+  if (entries.every((each) => typeof each === "boolean")) return [{ kind: "bootOther", what }];
+  return entries.find(Boolean) === true ? [{ kind: "bootFirst", what }] : [];
 }
 
 /** @param named The disks in the source's boot order. */

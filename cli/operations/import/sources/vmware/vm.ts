@@ -2,7 +2,14 @@ import * as net from "node:net";
 import { type Fact, isOn, type Kind, vocabulary } from "../rules/facts";
 import { type Card, type Controller, type Machine, macOf } from "../rules/model";
 import { isForeign, systemOf } from "../rules/systems";
-import { type Attached, deviceFacts, inBootOrder, readSettings, type Settings } from "./settings";
+import {
+  type Attached,
+  bootFacts,
+  deviceFacts,
+  inBootOrder,
+  readSettings,
+  type Settings,
+} from "./settings";
 
 /** A VM as vSphere's API describes it. */
 
@@ -127,7 +134,11 @@ export function machineOf(vm: Vm): Machine {
   if (connection !== "connected") add("inaccessible", connection);
   if (isForeign(settings.guestId)) add("architecture", settings.guestId);
   if (vm.properties.length > 0) add("environment", "its OVF properties");
-  if (bootOrder.length > 0 && !named.some(Boolean)) add("bootOther", "bootOptions.bootOrder");
+  const isLoaded = facts.some(({ kind }) => kind === "medium");
+  // A drive has no key there.
+  facts.push(
+    ...bootFacts(bootOrder.map((each, i) => named[i] ?? (/^\d+$/.test(each) || isLoaded))),
+  );
   return {
     id,
     name,
