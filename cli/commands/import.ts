@@ -50,9 +50,11 @@ async function plan(options: Options, sources: readonly string[]): Promise<numbe
   );
   for (const line of [...outages, ...draft.notes!.map((note) => `note: ${note}`), ...blockers])
     say(line);
-  say(
-    `${output} has ${plural(servers.length, "server")}. Review it, then: ./cloud import run ${output}`,
-  );
+  const next =
+    blockers.length > 0
+      ? "Remove the blockers' causes and write it again, or import only the others by name"
+      : `Review it, then: ./cloud import run ${output}`;
+  say(`${output} has ${plural(servers.length, "server")}. ${next}`);
   return blockers.length > 0 ? FOUND_PROBLEM : 0;
 }
 

@@ -291,7 +291,7 @@ for (const [from, to, message] of [
 test("a plan can share its ports among many servers, but can't nest aliases", (t) => {
   const file = path.join(temporaryFolder(t), "plan.yaml");
   const server = (i: number): string =>
-    `{name: s${i}, id: s${i}, flavor: f, firmware: bios, ports: ${i ? "*p" : "&p [{network: lan, addresses: []}]"}, disks: [{id: d${i}, name: d, sizeGiB: 1, from: {file: x, format: raw}}]}`;
+    `{name: s${i}, id: s${i}, flavor: f, firmware: bios, ports: ${i ? "*p" : "&p [{network: lan, addresses: []}]"}, disks: [{id: d${i}, name: d, sizeGiB: 1, from: {file: x${i}, format: raw}}]}`;
   const plan = `source: {kind: files}\nprojects: [{name: shop, servers: [${[...Array(300).keys()].map(server).join()}]}]\n`;
   t.like(readPlan(written(file, plan)).projects[0]!.servers[299], { ports: [{ network: "lan" }] });
   const bomb = [...Array(9).keys()].map((i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);

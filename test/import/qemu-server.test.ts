@@ -1,5 +1,6 @@
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
+import { describe } from "../../cli/operations/import/sources";
 import { emptyDisk, type Planned, planned, said } from "./support/planned";
 import { scratch } from "./support/world";
 
@@ -183,4 +184,12 @@ test("an empty drive or a card after the disks doesn't change how it boots", asy
       /boot|valid/,
     );
   }
+});
+
+test("--network names the networks that it joins", async (t) => {
+  const at = scratch(t);
+  emptyDisk(at("fast/vm-100-disk-0.raw"), 8);
+  fs.writeFileSync(at("100.conf"), textOf({ net1: "virtio=BC:24:11:00:00:02,bridge=dmz" }));
+  const { notes } = await describe([at("100.conf")], { network: "lan" });
+  t.regex(notes!.join("\n"), /--network puts its cards on vmbr0, dmz into one network/);
 });

@@ -94,9 +94,16 @@ function planned(
   const blockers = [...(machine.blockers ?? []), ...found.blockers].map(printable);
   if (disks.length + blockers.length === 0)
     blockers.push("it has no disk. Fix: remove it from the plan");
+  const own = [...new Set(cards.map((card) => card.network))];
+  const joined =
+    network !== undefined && own.length > 1
+      ? [
+          `--network puts its cards on ${own.join(", ")} into one network. To keep them apart, edit its ports`,
+        ]
+      : [];
   return {
-    notes: [...(machine.notes ?? []), ...found.notes, ...portNotes(machine)].map((note) =>
-      printable(`${name}: ${note}`),
+    notes: [...(machine.notes ?? []), ...found.notes, ...joined, ...portNotes(machine)].map(
+      (note) => printable(`${name}: ${note}`),
     ),
     server: {
       name,

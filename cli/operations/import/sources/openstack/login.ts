@@ -68,9 +68,10 @@ function entryOf({ cloud, file }: Origin): z.output<typeof entry> {
   const clouds =
     (document.toJS({ maxAliasCount: -1 }) as { clouds?: Record<string, unknown> } | null)?.clouds ??
     {};
-  if (!Object.keys(clouds).includes(cloud))
+  const names = Object.keys(clouds);
+  if (!names.includes(cloud))
     throw new Error(
-      `${file} has no cloud ${cloud}. Fix: ${chooseAmong(cloud, Object.keys(clouds))}`,
+      `${file} has no cloud ${cloud}. Fix: ${names.length > 0 ? chooseAmong(cloud, names) : "add it below clouds"}`,
     );
   const { data, error } = entry.safeParse(clouds[cloud]);
   if (data && (data.auth.project_id ?? data.auth.project_name)) return data;
