@@ -76,7 +76,8 @@ async function move(t: ExecutionContext, name: string): Promise<string> {
     }
   });
   t.deepEqual(await once(run, "close"), [0, null]);
-  await guests.reached({ ...server, id: (await contents(next)).web.id, floating: FLOATING });
+  const { api, web } = await contents(next);
+  await new Guests(api, PROJECT, at("")).reached({ ...web, floating: FLOATING });
   t.log(`outage: ${((answers[1]![0]! - answers[0]!.at(-1)!) / 1000).toFixed(1)} s`);
 
   const sums = await Promise.all([old, next].map(checksum));
