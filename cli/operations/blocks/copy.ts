@@ -1,8 +1,8 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import type { Blocks, Extent, WritableBlocks } from "./disk";
 import { batches, lengthOf, merged, within, without } from "./extents";
 
-/** Copies between disks, and proves each piece: both sides read it again, and their checksums have to be equal. */
+/** Copies between disks, and proves each piece: the checksums that both sides read have to be equal. */
 
 /** Ceph's objects have this size. */
 const BATCH_BYTES = 4 * 2 ** 20;
@@ -22,12 +22,9 @@ export interface Copied {
   readonly sent: number;
 }
 
-const empty: Pick<Blocks, "checksum" | "read"> = {
+const empty: Pick<Blocks, "checksum" | "isLocal" | "read"> = {
   read: (extents) => Promise.resolve(ZEROS.subarray(0, lengthOf(extents))),
-  checksum: async (extents) =>
-    createHash("sha256")
-      .update(await empty.read(extents))
-      .digest("hex"),
+  checksum: async (extents) => hash("sha256", await empty.read(extents)),
 };
 
 /** Leaves out the runs of zeros. */
@@ -66,7 +63,9 @@ async function run(to: WritableBlocks, jobs: readonly Job[], progress?: Progress
       if (data.length === 0) return;
       await to.write(parts, data);
       sent += whole.length;
-      [expected, got] = await sums();
+      [expected, got] = from.isLocal
+        ? [hash("sha256", whole), await to.checksum(extents)]
+        : await sums();
     }
     if (expected !== got)
       throw new Error(

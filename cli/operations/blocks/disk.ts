@@ -9,6 +9,8 @@ export interface Blocks {
   readonly read: (extents: readonly Extent[]) => Promise<Buffer>;
   /** SHA-256 of what `read` would return, in hex, computed where the disk is. */
   readonly checksum: (extents: readonly Extent[]) => Promise<string>;
+  /** This process computes its checksums, so data that it has read needn't be read again. */
+  readonly isLocal?: boolean;
   /** All else is zeros. */
   readonly allocated: () => Promise<Extent[]>;
 }

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { subtle } from "node:crypto";
+import { hash } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
@@ -102,10 +102,8 @@ export async function openQemuDisk(name: string): Promise<QemuDisk> {
     return {
       bytes,
       read,
-      checksum: async (extents) =>
-        Buffer.from(
-          await subtle.digest("SHA-256", (await read(extents)) as Buffer<ArrayBuffer>),
-        ).toString("hex"),
+      isLocal: true,
+      checksum: async (extents) => hash("sha256", await read(extents)),
       allocated: () => mapOf(name, ({ zero }) => !zero),
       overlaid: () => mapOf(name, ({ depth }) => depth === 0),
       close,
