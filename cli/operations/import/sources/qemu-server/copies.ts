@@ -31,7 +31,7 @@ export async function findVolume(
     copyIn(storage) ?? (namesake ? undefined : copyIn("")) ?? (await ask()).find(fs.existsSync);
   if (!file)
     throw new Error(
-      `${place}: expected the disk ${volume} as a file or device, got ${namesake && copyIn("") ? `only a file that may be ${namesake}` : "none"}. Fix: copy it to ${path.join(folder, storage, stem)}.qcow2, see docs/from-proxmox.md`,
+      `${place}: expected the disk ${volume} as a file or device, got ${namesake && copyIn("") ? `only a file that may be ${namesake}` : "none"}. Fix: copy it to ${path.join(folder, storage, stem)}.qcow2, see docs/import.md`,
     );
   // By the name, because a raw disk holds whatever its VM wrote.
   return {
