@@ -21,6 +21,7 @@ const WITHOUT_SEED = [
   "import",
   "init",
   "lab",
+  "migrate",
   "preview",
   "run",
   "secret",
@@ -281,6 +282,9 @@ const FROM = [
   "--from <repository>",
   "how this machine reaches it (default: backup.repository)",
 ] as const;
+command("migrate", "bring a stack file and a state from before version 0.5.0 to today's form")
+  .option("--check", "only show what would change, and exit with 1 if anything would")
+  .option("-y, --yes", "don't ask");
 command("backup", "back up the control plane and the stack's state now")
   .addOption(
     new Option("--check", "restore the newest backup into a throw-away server instead").conflicts([

@@ -37,6 +37,7 @@ import { checkFirstValues, firstValues, recordedValues } from "./guards/first-va
 import { refuseRsaKeys } from "./guards/host-keys";
 import { knownHosts } from "./guards/host-life";
 import { interrupted } from "./guards/messages";
+import { refuseOlderOptions, refuseOlderState } from "./migration";
 import { Sequence } from "./procedures/sequence";
 import { hosts } from "./hosts/backend";
 import { adminLogin } from "./openstack/registration";
@@ -95,8 +96,7 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       }),
     );
 
-    // Until version 0.4, these components were directly below the stack.
-    const inCloud = { parent: this, aliases: [{ parent: pulumi.rootStackResource }] };
+    const inCloud = { parent: this };
     const secrets = new Secrets(cloud);
     const context = {
       cloud,
@@ -245,6 +245,9 @@ function prepare(args?: OpenStackCloudArgs): {
     declared.add(run);
     const given = loadSource(BUILT_IN, args);
     const state = currentState();
+    const names = { project: pulumi.getProject(), stack: pulumi.getStack() };
+    refuseOlderOptions(names, given.raw);
+    refuseOlderState(names.stack, state);
     const source = { ...given, firstValues: firstValues(state, given.raw) };
     const configured = cloudOf(source);
     useTimeFactor(configured);

@@ -1,5 +1,5 @@
 import { setSecret, setSeed } from "../components/config/errors";
-import { acceptedSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
+import { jsonSchema, minimumSeedLength, type JsonSchema } from "../components/config/schema";
 import { MAY_BE_NONE } from "../components/config/safe-defaults";
 import { valueAt, withValue } from "../components/config/tree";
 import { BUILT_IN } from "../components/services";
@@ -22,7 +22,7 @@ function orNone(schema: JsonSchema, option: string): JsonSchema {
 }
 
 export function stackFileSchema(project: string): string {
-  const { properties = {}, required = [] } = MAY_BE_NONE.reduce(orNone, acceptedSchema(BUILT_IN));
+  const { properties = {}, required = [] } = MAY_BE_NONE.reduce(orNone, jsonSchema(BUILT_IN));
   const { nextSeed, seed, secrets, sshPrivateKey, tlsPrivateKey, ...plain } = properties;
   const names = { project, stack: "STACK" };
   const privateKey = (name: string, option?: JsonSchema): JsonSchema => ({

@@ -9,7 +9,7 @@ import { noteErased, wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
 import { trust } from "../operations/trust";
 import { FOUND_PROBLEM, forThisStack } from "../outcome";
-import { openStack, untieContent } from "../project/engine";
+import { openStack } from "../project/engine";
 import { stackCloud } from "../project/stack";
 import { applyEdit, planHostEdit } from "../project/stack-edit";
 import { projectText } from "../project/stack-file";
@@ -90,7 +90,6 @@ function reinstalled({ keys = 1, rebuild: former }: HostConfig, rebuild: number)
 /** A host that `host install` can install gets its new system at once. */
 async function replace(stack: string, host: HostConfig, options: Options): Promise<number> {
   const state = await openStack(stack);
-  untieContent(stack, state, [host]);
   if (!host.install) return edit(stack, host, reinstalled(host, host.rebuild + 1));
   const known = state.known.find(({ name }) => name === host.name);
   if (!known)

@@ -6,6 +6,8 @@ import { Repository } from "../../components/operations/backup/client";
 import { needHostFiles, sshConfig } from "../../components/access/ssh";
 import { type Cloud, hostsWith } from "../../components/config";
 import { pulumi } from "../../components/core/pulumi";
+import { readState } from "../../components/core/state";
+import { isOlder } from "../../components/migration/state";
 import { knownHosts } from "../../components/guards/host-life";
 import { checkBackup, isClosed, restoreObjections } from "../../components/guards/restore";
 import { skipping } from "../../components/guards/skip";
@@ -27,6 +29,7 @@ import { endStandIns } from "../project/stand-in";
 import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
 import { announce, confirm } from "../terminal";
 import { needBackups } from "./backup";
+import { run as migrate } from "./migrate";
 import { run as up } from "./up";
 import { withFileLock } from "../project/file-lock";
 
@@ -122,7 +125,8 @@ async function restoreState(stack: string, repository: Repository, name?: string
   if (!findState(stack)) createStack(stack);
   pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
   console.log(`The stack has its state of ${time} again, in ${backendName()}.`);
-  return 0;
+  // A backup has the form of the version that made it.
+  return isOlder(readState(stack)) ? migrate(stack, { yes: true }) : 0;
 }
 
 async function differences(cloud: Cloud): Promise<Differences> {

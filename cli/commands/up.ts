@@ -2,7 +2,7 @@ import { hasCompute } from "../../components/core/catalogue";
 import { PARALLEL } from "../../components/core/pulumi";
 import { isOfCloud, nameOf } from "../../components/core/state";
 import { plural } from "../../components/util/text";
-import { hostLife, knownHosts } from "../../components/guards/host-life";
+import { knownHosts } from "../../components/guards/host-life";
 import { hasCloud } from "../../components/guards/seed";
 import { skipping } from "../../components/guards/skip";
 import { backUpState } from "../../components/procedures/state-backup";
@@ -10,7 +10,7 @@ import { secureNewCloud } from "../project/new-cloud";
 import { COULD_NOT_RUN } from "../outcome";
 import { changeLines, Progress } from "../progress";
 import { unlock } from "../project/backend";
-import { forgetPending, operate, untieContent } from "../project/engine";
+import { forgetPending, operate } from "../project/engine";
 import { stackCloud } from "../project/stack";
 import { endStandIns } from "../project/stand-in";
 import {
@@ -63,7 +63,6 @@ export async function run(
     console.error(
       `warning: an interrupted run may have created ${nameOf(resource.urn)}. Fix: if the cloud has it twice, delete the older one`,
     );
-  untieContent(name, state, hostLife(known, cloud).rebuilt);
   const hosts = cloud.hosts.map((host) => host.name);
   const progress = new Progress(name, "up", hosts);
   const env = skipping(

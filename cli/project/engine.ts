@@ -3,12 +3,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import type { EngineEvent } from "@pulumi/pulumi/automation";
-import type { HostConfig } from "../../components/config";
 import { pulumi, runPulumi, withFix } from "../../components/core/pulumi";
 import type { State } from "../../components/core/state";
 import { type KnownHost, knownHosts } from "../../components/guards/host-life";
 import { interrupted, isRefusal } from "../../components/guards/messages";
-import { tiedContent, untied } from "../../components/guards/tied-content";
 import { Problem } from "../outcome";
 import type { Progress } from "../progress";
 import { unlock } from "./backend";
@@ -30,24 +28,6 @@ export async function openStack(
 export function forgetPending(stack: string): void {
   // Secrets are encrypted in it.
   pulumi(["stack", "import", "--stack", stack], pulumi(["stack", "export", "--stack", stack]));
-}
-
-/** Corrects the state of an earlier version, where that would turn the reinstall of a host into that of the cloud's content. */
-export function untieContent(
-  stack: string,
-  { resources }: State,
-  rebuilt: readonly HostConfig[],
-): void {
-  if (tiedContent(resources, rebuilt).size === 0) return;
-  const exported = JSON.parse(pulumi(["stack", "export", "--stack", stack])) as {
-    deployment: Pick<State, "resources">;
-  };
-  const { deployment } = exported;
-  const corrected = { ...deployment, resources: untied(deployment.resources, rebuilt) };
-  pulumi(
-    ["stack", "import", "--stack", stack],
-    JSON.stringify({ ...exported, deployment: corrected }),
-  );
 }
 
 /**

@@ -1,4 +1,5 @@
 import {
+  BEFORE_THE_RECORD,
   type FirstValues,
   newCloudValues,
   newestValues,
@@ -25,7 +26,7 @@ export function stackFirstValues(stack: string, options: Options): FirstValues {
 
 /** Every cloud has a seed, and the commands that make one write these options too. So a file with a seed is of an older cloud. */
 export function valuesOfFile(options: Options): FirstValues {
-  return options.seed === undefined ? newestValues(options) : {};
+  return options.seed === undefined ? newestValues(options) : BEFORE_THE_RECORD;
 }
 
 function ofState(stack: string, options: Options): FirstValues {

@@ -11,10 +11,10 @@ import { NAMESPACE, ROOT } from "../../components/util/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { deployedCloud, readState, type State } from "../../components/core/state";
 import { recordedValues } from "../../components/guards/first-values";
-import { hasCloud, mayComeFrom, seedRecord } from "../../components/guards/seed";
+import { hasCloud, seedRecord } from "../../components/guards/seed";
+import { refuseOlderState } from "../../components/migration";
 import { forThisStack } from "../outcome";
 import { unlock } from "./backend";
-import { stackCloud } from "./stack";
 import { openStackFile, programArguments, projectText } from "./stack-file";
 import { keyFor, writeProjectFile } from "./stack-write";
 import { temporaryFile, useStackText } from "./stand-in";
@@ -82,7 +82,8 @@ function write(stack: string, { before, names, replacesSeed, text }: Recovery): 
 
 function recovery(stack: string): Recovery | undefined {
   const state = readState(stack, { secrets: true });
-  const deployed = seedRecord(state).stackSecrets ?? lastConfigured(stack, state);
+  refuseOlderState(stack, state);
+  const deployed = seedRecord(state).stackSecrets;
   if (deployed?.seed === undefined) return undefined;
   const file = openStackFile(stack);
   const before = projectText(file.name);
@@ -162,19 +163,4 @@ function encrypted(
       { env: { PULUMI_FALLBACK_TO_STATE_SECRETS_MANAGER: "true" } },
     );
   return parse(fs.readFileSync(file, "utf8")) as Options;
-}
-
-/** For a state of an earlier version: Pulumi keeps the configuration of the last update that ended, even of a refused one. */
-function lastConfigured(stack: string, { resources }: State): StackSecrets | undefined {
-  const file = temporaryFile("{}\n");
-  try {
-    pulumi(["config", "refresh", "--force", "--stack", stack, "--config-file", file]);
-  } catch (error) {
-    if ((error as Error).message.includes("no previous deployment")) return undefined;
-    throw error;
-  }
-  const secrets = stackSecrets(stack, file);
-  return secrets.seed !== undefined && mayComeFrom(stackCloud(stack), secrets, resources)
-    ? secrets
-    : undefined;
 }

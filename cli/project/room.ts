@@ -11,7 +11,7 @@ import { NAMESPACE, foldersUp } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
 import { skipping } from "../../components/guards/skip";
 import { isSecretOption } from "../../components/config/schema";
-import type { FirstValues } from "../../components/config/first-values";
+import { BEFORE_THE_RECORD, type FirstValues } from "../../components/config/first-values";
 import { readStackFile } from "../../components/config/stack-file";
 import { FIRST_VALUES } from "../../components/guards/first-values";
 import { valuesOfFile } from "./first-values";
@@ -229,7 +229,7 @@ export function ownEnvironment(
   return {
     ...process.env,
     // Its empty state doesn't mean a new cloud.
-    [FIRST_VALUES]: JSON.stringify(own.firstValues ?? {}),
+    [FIRST_VALUES]: JSON.stringify(own.firstValues ?? BEFORE_THE_RECORD),
     OPENSTACK_HA_STATE: own.labState,
     PULUMI_ACCESS_TOKEN: undefined,
     PULUMI_BACKEND_URL: `file://${own.backend}`,

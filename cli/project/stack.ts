@@ -13,6 +13,7 @@ import { emptyFile, type StackFile } from "../../components/config/stack-file";
 import { withoutLiterals } from "../../components/config/tree";
 import { stackFirstValues } from "./first-values";
 import { namesOf, openStackFile, programArguments, rawOptions } from "./stack-file";
+import { refuseOlderOptions } from "../../components/migration";
 import { BUILT_IN } from "../../components/services";
 import { ROOT } from "../../components/util/paths";
 import { useTimeFactor } from "../../components/core/time";
@@ -46,6 +47,7 @@ export function stackSource(stack: string): Source {
   if (file.strays.length > 0) throw new ConfigError(names, file.strays);
   if (Object.keys(plain).length === 0) throw new ConfigError(names, [emptyFile(file)]);
   checkEncryption(names, file.options);
+  refuseOlderOptions(names, plain);
   const { mistakes, warnings = [], ...source } = withFiles(BUILT_IN, plain, ROOT);
   return {
     ...source,

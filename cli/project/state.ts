@@ -13,6 +13,7 @@ import {
 } from "../../components/core/state";
 import { lostSeed } from "../../components/guards/messages";
 import { hasCloud, seedRefusals } from "../../components/guards/seed";
+import { refuseOlderState } from "../../components/migration";
 import { isEncrypted } from "../../components/config/secret-options";
 import { pathsOf } from "../../components/config/tree";
 import { respell } from "../../components/config/spelling";
@@ -64,11 +65,8 @@ interface StackEntry {
 /** The cloud's outputs, secrets in clear. A site's program need not export them. */
 export function stackOutputs(stack: string): Outputs {
   const { resources } = findState(stack, { secrets: true }) ?? EMPTY;
-  // Version 0.4 had no component, and exported them.
-  const outputs = [CLOUD, "pulumi:pulumi:Stack"]
-    .map((wanted) => resources.find(({ type }) => type === wanted)?.outputs)
-    .find((each) => each?.authUrl !== undefined && each.sshHostKeys !== undefined);
-  if (!outputs) throw noCloud(stack);
+  const { outputs } = resources.find(({ type }) => type === CLOUD) ?? {};
+  if (outputs?.authUrl === undefined || outputs.sshHostKeys === undefined) throw noCloud(stack);
   return outputs as Outputs;
 }
 
@@ -85,12 +83,14 @@ export function noCloud(stack: string): Error {
   );
 }
 
-/** Undefined if Pulumi's backend has no such stack. */
+/** Undefined if Pulumi's backend has no such stack. @throws Error if the state needs `./cloud migrate`. */
 export function findState(stack: string, options?: { secrets: boolean }): State | undefined {
-  return ifStackExists(() => readState(stack, options));
+  const state = ifStackExists(() => readState(stack, options));
+  if (state) refuseOlderState(stack, state);
+  return state;
 }
 
-function ifStackExists<T>(read: () => T): T | undefined {
+export function ifStackExists<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
@@ -194,9 +194,7 @@ export function ensureSeed(stack: string, state: State): void {
 /** The stack's secrets, for a command that derives something from them. @throws Error if they are not the deployed cloud's. */
 export function checkedSecrets(stack: string, state: State): StackSecrets {
   const secrets = stackSecrets(stack);
-  const [refusal] = seedRefusals(cloudBeforeTls(stack).cloud, secrets, state, () =>
-    readState(stack, { secrets: true }),
-  );
+  const [refusal] = seedRefusals(cloudBeforeTls(stack).cloud, secrets, state);
   if (refusal) throw new Error(refusal);
   return secrets;
 }

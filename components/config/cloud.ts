@@ -3,7 +3,6 @@ import type { z } from "zod";
 import type { Catalogue } from "./catalogue";
 import type { Fix, Lock } from "./release";
 import type { ConfigSchema, networkNames, roles, secretOptions, Settings } from "./schema";
-import type { Former } from "./former";
 import type { Interfaces } from "./install";
 import type { Layout, PhysicalNetwork } from "./layout";
 import type { UpdateRecord } from "./update-record";
@@ -150,8 +149,6 @@ export interface Configuration extends DeepReadonly<PlainOptions> {
   readonly stack: string;
   /** The options for which the stack says `none`. */
   readonly none?: readonly string[];
-  /** Deprecated options that the stack sets. */
-  readonly former: Former;
   readonly layout: Layout;
   readonly physicalNetworks: readonly PhysicalNetwork[];
   /** By purpose: several can be one network. */

@@ -1,11 +1,11 @@
 import type { Cloud } from "./cloud";
-import { NEWEST_RELEASE } from "./release";
+import { DEBIANS_RELEASE, NEWEST_RELEASE } from "./release";
 import { isSlowMachine } from "./slow-machine";
 import { type Options, valueAt } from "./tree";
 
 /**
- * Options whose default is chosen when a cloud is created, and then stays with that cloud (docs/decisions/0060). A cloud without
- * such a record has the schema's defaults.
+ * Options whose default is chosen when a cloud is created, and then stays with that cloud (docs/decisions/0060). The schema has
+ * those of a new cloud.
  */
 
 /** By the option's path. */
@@ -15,8 +15,14 @@ const SLOW = "lab.slowMachine";
 
 const isLab = ({ backend = "lab" }: Options): boolean => backend === "lab";
 
-/** For a cloud from before the record. It keeps its old rows until the operator sets a limit. */
-export const OLDEST_VALUES: FirstValues = { "housekeeping.keepDeletedDays": 36500 };
+/** What an empty record stands for. Version 0.5.0 wrote one for a cloud that it took over. */
+export const BEFORE_THE_RECORD: FirstValues = { release: DEBIANS_RELEASE, "security.tls": "off" };
+
+/** Such a cloud also keeps its old rows until the operator sets a limit. */
+export const OLDEST_VALUES: FirstValues = {
+  ...BEFORE_THE_RECORD,
+  "housekeeping.keepDeletedDays": 36500,
+};
 
 /** What is the same on every machine. */
 export function newestValues(options: Options = {}): FirstValues {

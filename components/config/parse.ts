@@ -17,7 +17,7 @@ import { libvirtOptions } from "./libvirt";
 import { formatAddress, parseAddress, parseCidr, upperHalf } from "./network";
 import { parseFix, parseLock } from "./release";
 import {
-  acceptedSchema,
+  jsonSchema,
   configSchema,
   hostSchema,
   isSecretOption,
@@ -29,7 +29,6 @@ import {
 import type { Candidate } from "./rules";
 import { checkSemantics } from "./semantics";
 import type { Source } from "./source";
-import { type Former, formerWarnings, splitFormer, withSuccessors } from "./former";
 import { splitNone, withSafeDefaults } from "./safe-defaults";
 import { isMap, type Options, valueAt, withDefaults } from "./tree";
 import { shortName } from "./hosts";
@@ -41,7 +40,6 @@ import {
   byNetwork,
   createdPort,
   EXTERNAL,
-  hasCompute,
   ownNetworks,
   physicalNetworksOn,
   portsNeeded,
@@ -92,17 +90,14 @@ export function resolveSource(
     );
   }
   const { options, none } = splitNone(given);
-  const { current, former, issues } = splitFormer(
-    withSafeDefaults(withDefaults(options, firstValues)),
-  );
+  const current = withSafeDefaults(withDefaults(options, firstValues));
   const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
   const result = configSchema(catalogue).safeParse(raw, { reportInput: true });
-  issues.unshift(...(result.error?.issues ?? []));
-  const rules = checkSemantics({ ...soundParts(catalogue, raw), catalogue, former, texts });
+  const rules = checkSemantics({ ...soundParts(catalogue, raw), catalogue, texts });
   const mistakes = [
     ...earlier,
     ...lostBackend(given),
-    ...(issues.length > 0 ? explain(issues, acceptedSchema(catalogue)) : []),
+    ...(result.error ? explain(result.error.issues, jsonSchema(catalogue)) : []),
     ...rules.mistakes,
   ];
   if (!result.success || mistakes.length > 0) {
@@ -110,12 +105,10 @@ export function resolveSource(
   }
   return {
     cloud: withCatalogue(
-      { ...complete(result.data, former, texts, names), ...(none.length > 0 && { none }) },
+      { ...complete(result.data, texts, names), ...(none.length > 0 && { none }) },
       catalogue,
     ),
-    warnings: [...warnings, ...formerWarnings(given), ...rules.warnings].map((each) =>
-      lineOf(each, names, file),
-    ),
+    warnings: [...warnings, ...rules.warnings].map((each) => lineOf(each, names, file)),
   };
 }
 
@@ -144,10 +137,7 @@ export function configurationOf({ catalogue: _catalogue, ...configuration }: Clo
 }
 
 /** What is sound in form, so that the rules can be checked although something else is not. */
-function soundParts(
-  catalogue: Catalogue,
-  raw: unknown,
-): Omit<Candidate, "catalogue" | "former" | "texts"> {
+function soundParts(catalogue: Catalogue, raw: unknown): Omit<Candidate, "catalogue" | "texts"> {
   const given: Record<string, unknown> = isMap(raw) ? raw : {};
   const settings: Record<string, unknown> = {};
   for (const [name, schema] of Object.entries(configSchema(catalogue).shape)) {
@@ -203,7 +193,6 @@ function soundValue(schema: z.ZodType, value: unknown): unknown {
 
 function complete(
   given: Settings,
-  former: Former,
   texts: Readonly<Record<string, string>>,
   names: Names,
 ): Configuration {
@@ -223,8 +212,7 @@ function complete(
     ...withoutSecrets(settings),
     project: names.project,
     stack: names.stack,
-    former,
-    config: sortedKeys(withSuccessors(settings.config, former, hasCompute(settings.hosts))),
+    config: sortedKeys(settings.config),
     layout,
     physicalNetworks,
     networks,

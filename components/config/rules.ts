@@ -1,7 +1,6 @@
 import type { Catalogue } from "./catalogue";
 import { parseAddress } from "./network";
 import type { HostSettings, Settings } from "./schema";
-import type { Former } from "./former";
 import type { Shape } from "./layout";
 
 /**
@@ -11,7 +10,6 @@ export interface Candidate {
   readonly catalogue: Catalogue;
   /** Top-level options without a mistake of form; `hosts` is apart. */
   readonly settings: Partial<Omit<Settings, "hosts">>;
-  readonly former: Former;
   /** Undefined where the options of the networks have a mistake of form. */
   readonly shape: Shape | undefined;
   /** Hosts without a mistake of form. */

@@ -3,7 +3,6 @@ import { once } from "../util/once";
 import { content } from "./content";
 import { inTheLab } from "./lab-defaults";
 import { type Catalogue, optionalServices, serviceBlocks, siteBlocks } from "./catalogue";
-import { FORMER_OPTIONS } from "./former";
 import { controllerSize } from "./controller-size";
 import {
   address,
@@ -26,7 +25,7 @@ import {
 } from "./primitives";
 import { commonInstall, commonInterfaces, hostInstall, hostInterfaces, routes } from "./install";
 import { withPrefix } from "./network";
-import { DEBIANS_RELEASE, NEWEST_RELEASE, releaseName, RELEASES } from "./release";
+import { NEWEST_RELEASE, releaseName, RELEASES } from "./release";
 import { acme, security } from "./security";
 import { valueAt } from "./tree";
 
@@ -596,9 +595,9 @@ const schemaOf = (catalogue: Catalogue) =>
   z.strictObject({
     release: releaseName
       .describe(
-        `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. If it is left out, a new cloud gets ${NEWEST_RELEASE} and keeps it. Default ${DEBIANS_RELEASE} in older clouds.`,
+        `OpenStack's release: ${RELEASES.join(" or ")}. To change it upgrades the cloud, or takes an upgrade back. If it is left out, a new cloud gets ${NEWEST_RELEASE} and keeps it. Default ${NEWEST_RELEASE}.`,
       )
-      .default(DEBIANS_RELEASE),
+      .default(NEWEST_RELEASE),
     finalRelease: releaseName
       .describe(
         "Declares the upgrade to this release final, which ends the way back. Default: none.",
@@ -771,7 +770,9 @@ export type Settings = z.output<ConfigSchema>;
 export type HostSettings = z.output<typeof host>;
 
 /** The schema as JSON Schema (2020-12), of what a person writes. */
-export function jsonSchema(catalogue: Catalogue): JsonSchema {
+export const jsonSchema = once(jsonSchemaOf);
+
+function jsonSchemaOf(catalogue: Catalogue): JsonSchema {
   const schema = z.toJSONSchema(configSchema(catalogue), { io: "input" }) as JsonSchema;
   for (const [block, { properties = {} }] of Object.entries(schema.properties ?? {})) {
     for (const [name, option] of Object.entries(properties)) {
@@ -779,20 +780,6 @@ export function jsonSchema(catalogue: Catalogue): JsonSchema {
         description: `${option.description ?? ""}${inTheLab(`${block}.${name}`)}`,
       });
     }
-  }
-  return schema;
-}
-
-/** The same with the former options, which are marked as deprecated. */
-export const acceptedSchema = once(withFormerOptions);
-
-function withFormerOptions(catalogue: Catalogue): JsonSchema {
-  const schema = jsonSchema(catalogue);
-  for (const { path, advice, schema: former } of FORMER_OPTIONS) {
-    const [block = "", name = ""] = path;
-    const option = z.toJSONSchema(former, { io: "input" });
-    const notes = { $schema: undefined, deprecated: true, description: `Deprecated: ${advice}.` };
-    Object.assign(schema.properties![block]!.properties!, { [name]: { ...option, ...notes } });
   }
   return schema;
 }
@@ -813,9 +800,7 @@ export interface JsonSchema {
 }
 
 export function keysOf(node: JsonSchema | undefined): string[] {
-  return Object.entries(node?.properties ?? {}).flatMap(([name, { deprecated }]) =>
-    deprecated ? [] : [name],
-  );
+  return Object.keys(node?.properties ?? {});
 }
 
 export function schemaAt(schema: JsonSchema, path: readonly PropertyKey[]): JsonSchema | undefined {

@@ -20,9 +20,9 @@ export const security = z
     tls: z
       .enum(TLS_STAGES)
       .describe(
-        "TLS between the hosts, and with it least privilege and limits for tenants. A running cloud takes one step for each `up`. If it is left out, a new cloud gets `required` and keeps it. Default off in older clouds.",
+        "TLS between the hosts, and with it least privilege and limits for tenants. A running cloud takes one step for each `up`. If it is left out, a new cloud gets `required` and keeps it. Default required.",
       )
-      .default("off"),
+      .default("required"),
     certificatesUntil: month
       .describe(
         `The last month of the hosts' certificates. Default ${LAST_MONTH}: they last as long as their CA, and a new seed replaces them.`,

@@ -22,8 +22,6 @@ import {
   overridableNames,
   rotatableNames,
 } from "./secret-names";
-import { FORMER, withSuccessors } from "./former";
-import { checkFormer } from "./former-rules";
 import { checkConnections } from "./connections";
 import { mustSurviveLoss } from "./availability";
 import { checkGroups } from "./groups";
@@ -70,7 +68,8 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkOperations(candidate, report, warn);
   checkSite(candidate, report);
   checkSecrets(candidate, report);
-  checkFormer(candidate, report);
+  checkHealthInterval(candidate, warn);
+  checkKeptVersions(candidate, warn);
   return { mistakes, warnings };
 }
 
@@ -319,9 +318,25 @@ function checkStore({ settings, hosts, allHosts }: Candidate, report: Report): v
   }
 }
 
+function checkHealthInterval({ settings: { haproxy } }: Candidate, warn: Report): void {
+  if (haproxy && haproxy.interMs > 2000)
+    warn("haproxy.interMs", "HAProxy notices a dead database late", "use 2000 or less");
+}
+
+/** A cloud may have begun with any version of these, and then has to keep it. */
+const FIRST_VERSION_STAYS = ["ceph-admin", "ceph-cinder", "ceph-mon", "rabbitmq-cookie"];
+
+function checkKeptVersions({ settings: { secretVersions = {} } }: Candidate, warn: Report): void {
+  for (const name of FIRST_VERSION_STAYS.filter((each) => (secretVersions[each] ?? 1) > 1))
+    warn(
+      `secretVersions.${name}`,
+      "a running cloud can't rotate this key, and another version breaks it",
+      "keep the version that the cloud was first deployed with. For a new cloud, remove it",
+    );
+}
+
 /** Two of Nova's heartbeats may be late or lost before a service counts as down. The defaults are Nova's own. */
-function checkHeartbeats({ settings: { config = {} }, former }: Candidate, warn: Report): void {
-  const all = withSuccessors(config, former, true);
+function checkHeartbeats({ settings: { config: all = {} } }: Candidate, warn: Report): void {
   for (const file of Object.keys(all).filter((name) => /(?:^|\/)nova\.conf$/.test(name))) {
     const { report_interval: interval = 10, service_down_time: down = 60 } = {
       ...all["nova.conf"]?.DEFAULT,
@@ -367,7 +382,7 @@ function checkSecrets({ catalogue, settings, marks, allHosts }: Candidate, repor
   const given = givenSecrets({ ...settings, catalogue });
   const rotatable = [...rotatableNames(catalogue, names), ...given];
   for (const name of Object.keys(secretVersions).sort()) {
-    if (`secretVersions.${name}` in FORMER) continue;
+    if (FIRST_VERSION_STAYS.includes(name)) continue;
     if (name === "keystone-fernet") {
       report(
         `secretVersions.${name}`,

@@ -1,7 +1,7 @@
 import type { Catalogue } from "./catalogue";
 import { formatPath, type Mistake } from "./errors";
 import { shortName } from "./hosts";
-import { acceptedSchema, isSecretOption, type JsonSchema, schemaAt } from "./schema";
+import { jsonSchema, isSecretOption, type JsonSchema, schemaAt } from "./schema";
 import { isMap, Literal, type Options, type Path } from "./tree";
 import { amountFor } from "./units";
 import { hyphenated } from "./primitives";
@@ -25,7 +25,7 @@ export function respell(catalogue: Catalogue, options: Options): Notes & { optio
 
 /** The value of one option. */
 export function respellAt(catalogue: Catalogue, path: Path, given: unknown, notes: Notes): unknown {
-  const schema = schemaAt(acceptedSchema(catalogue), path);
+  const schema = schemaAt(jsonSchema(catalogue), path);
   if (!schema) return given;
   const decodes = path.length === 1 && (schema.type === "object" || schema.type === "array");
   const value = decodes ? decoded(given) : given;
@@ -80,7 +80,7 @@ function isLeftOut(catalogue: Catalogue, path: Path, value: unknown): boolean {
   const isEmpty = value === null || (value === "" && path.length === 1);
   return (
     value === undefined ||
-    (isEmpty && typeof schemaAt(acceptedSchema(catalogue), path)?.type === "string")
+    (isEmpty && typeof schemaAt(jsonSchema(catalogue), path)?.type === "string")
   );
 }
 

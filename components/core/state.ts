@@ -137,24 +137,8 @@ const documents = new WeakMap<Inputs, StepDocument>();
 
 /** The configuration that the state holds. That of an earlier release lacks the newer options. */
 export function deployedCloud(resources: State["resources"]): Partial<Configuration> | undefined {
-  const last = resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
+  return resources.find(({ type }) => type === CLOUD)?.outputs?.configuration as
     Partial<Configuration> | undefined;
-  return last?.layout && !Object.hasOwn(last.layout, "migration")
-    ? withMigration(last as Configuration)
-    : last;
-}
-
-/** Before there was a network for it, servers migrated over the management network. */
-function withMigration(last: Configuration): Configuration {
-  return {
-    ...last,
-    layout: { ...last.layout, migration: "management" },
-    networks: { ...last.networks, migration: last.networks.management },
-    hosts: last.hosts.map((host) => ({
-      ...host,
-      addresses: { ...host.addresses, migration: host.addresses.management },
-    })),
-  };
 }
 
 /** Where the deployed hosts come from, whatever the stack file says. Undefined without a cloud. */

@@ -1,5 +1,6 @@
 import type { Cloud } from "../config";
 import {
+  BEFORE_THE_RECORD,
   type FirstValues,
   leftOut,
   newCloudValues,
@@ -7,8 +8,7 @@ import {
   OLDEST_VALUES,
 } from "../config/first-values";
 import { DEBIANS_RELEASE } from "../config/release";
-import { security } from "../config/security";
-import { type Options, valueAt, withValue } from "../config/tree";
+import { type Options, withValue } from "../config/tree";
 import { sdk } from "../util/sdk";
 import { CLOUD, isOfCloud, type State } from "../core/state";
 import { REFUSED } from "./messages";
@@ -64,8 +64,8 @@ function unwrittenWarning(state: State, options: Options): string | undefined {
   const open = Object.entries(leftOut(recordedValues(state) ?? {}, options)).filter(
     ([path]) => path in newestValues(options),
   );
-  const schemas = { release: DEBIANS_RELEASE, safeDefaults: false, security: security.parse({}) };
-  if (open.every(([path, value]) => value === valueAt(schemas, path.split(".")))) return undefined;
+  const assumed: FirstValues = { ...BEFORE_THE_RECORD, safeDefaults: false };
+  if (open.every(([path, value]) => value === assumed[path])) return undefined;
   const settings = open.map(([path, value]) => `${path} to "${value}"`).join(", ");
   return `only the state has what this cloud began with, so the report of a pull request plans another cloud. Fix: set ${settings}`;
 }

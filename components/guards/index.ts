@@ -10,8 +10,7 @@ import { sshConfig } from "../access/ssh";
 import type { Cloud, HostConfig, Source, StackSecrets } from "../config";
 import type { StepDocument } from "../core/document";
 import type { Journal } from "../core/journal";
-import { currentStack } from "../core/runtime";
-import { deployedCloud, readState, type State } from "../core/state";
+import { deployedCloud, type State } from "../core/state";
 import { some } from "../util/text";
 import { keystoneUrl } from "../openstack/oslo";
 import { CONTROL_PLANE } from "../operations/backup/repository";
@@ -41,7 +40,6 @@ import { storageObjections } from "./storage-life";
 import { stillHasDatabases } from "./one-controller";
 import { isOnlyController } from "../config/availability";
 import { dataRefusals, type PlannedInputs } from "./changes/data";
-import { tiedRefusals } from "./tied-content";
 import { changeRefusals } from "./verdict";
 
 /** What looks at a change, and refuses it. Nothing here changes a host: procedures/sequence.ts does that. */
@@ -74,14 +72,13 @@ export class Guards {
   /** Compares the configuration with the state. It connects to no host. */
   checkChange(): void {
     const { cloud, life, secrets } = this;
-    refuse(seedRefusals(cloud, secrets, this.state, decryptedState));
+    refuse(seedRefusals(cloud, secrets, this.state));
     if (cloud.security.rotation && secrets.nextSeed === undefined && !pulumi.runtime.isDryRun())
       refuse([
         "nextSeed is missing. Fix: use the stack file that ./cloud secret rotate --all wrote",
       ]);
     refuse([
       ...(standsIn(this.state) ? [] : changeRefusals(cloud, this.state)),
-      ...tiedRefusals(this.state.resources, life.rebuilt),
       ...keptSecretRefusals(cloud, secrets, this.state),
     ]);
     const change = releaseChange(cloud, this.state, this.journal);
@@ -213,16 +210,6 @@ export class Guards {
 /** Those of the last update are better: this one may rotate the keys. */
 export function needCredentials(cloud: Cloud, outputs: Outputs): void {
   if (!fs.existsSync(sshConfig(cloud.stack))) writeCredentials(cloud, outputs);
-}
-
-/** A second pulumi lacks a passphrase that was typed at Pulumi's prompt. */
-function decryptedState(): State | undefined {
-  try {
-    return readState(currentStack(), { secrets: true });
-  } catch (error) {
-    void pulumi.log.warn(`the seed was not compared with the cloud's: ${(error as Error).message}`);
-    return undefined;
-  }
 }
 
 export function refuse(reasons: readonly string[]): void {

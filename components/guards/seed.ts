@@ -1,7 +1,7 @@
 import type { Cloud, StackSecrets } from "../config";
 import { findSecret } from "../config/secret-names";
-import { CLOUD, deployedCloud, type Inputs, isOfCloud, nameOf, type State } from "../core/state";
-import { password, plainSecrets } from "../secrets";
+import { CLOUD, deployedCloud, isOfCloud, type State } from "../core/state";
+import { password } from "../secrets";
 import { lostSeed, otherSeed } from "./messages";
 
 /** A deployed cloud keeps its seed, whatever happens to the stack file (docs/decisions/0062). */
@@ -23,7 +23,7 @@ export function hasCloud({ pending, resources }: State): boolean {
   );
 }
 
-/** Empty if an earlier version wrote the state. */
+/** Empty until the first update has written it. */
 export function seedRecord({ resources }: State): Partial<SeedRecord> {
   return resources.find(({ type }) => type === CLOUD)?.outputs ?? {};
 }
@@ -68,45 +68,17 @@ export function keptSecretRefusals(cloud: Cloud, secrets: StackSecrets, state: S
     );
 }
 
-/** @param decrypted The state with its secrets, for one without fingerprints. Undefined if they can't be read. */
-export function seedRefusals(
-  cloud: Cloud,
-  secrets: StackSecrets,
-  state: State,
-  decrypted: () => State | undefined,
-): string[] {
+export function seedRefusals(cloud: Cloud, secrets: StackSecrets, state: State): string[] {
   if (!hasCloud(state)) return [];
   if (secrets.seed === undefined) return [lostSeed(cloud.stack)];
   const deployed = seedRecord(state).seedFingerprints;
-  const fits = deployed
-    ? agree(seedFingerprints(cloud, secrets), deployed)
-    : mayComeFrom(cloud, secrets, decrypted()?.resources ?? []);
-  return fits ? [] : [otherSeed(cloud.stack)];
+  return !deployed || agree(seedFingerprints(cloud, secrets), deployed)
+    ? []
+    : [otherSeed(cloud.stack)];
 }
 
 /** A rotation adds a number or drops one, and never both. */
 function agree(given: SeedRecord["seedFingerprints"], deployed: typeof given): boolean {
   const shared = Object.keys(given).filter((number) => number in deployed);
   return shared.length > 0 && shared.every((number) => given[number] === deployed[number]);
-}
-
-/** One equal password proves it. The others may have been set by hand, or have a new version. */
-export function mayComeFrom(
-  cloud: Cloud,
-  { nextSeed, secrets = {}, seed }: StackSecrets,
-  decrypted: State["resources"],
-): boolean {
-  const derived = decrypted.flatMap(({ inputs, outputs, urn }): unknown[] => [
-    ...(nameOf(urn).startsWith("base-secrets-") ? [inputs?.stdin] : []),
-    ...("keystone-admin" in secrets ? [] : adminPassword(outputs)),
-  ]);
-  const text = JSON.stringify(derived);
-  return (
-    derived.length === 0 ||
-    [...plainSecrets(cloud, seed!, nextSeed).values()].some((value) => text.includes(value))
-  );
-}
-
-function adminPassword(outputs: Inputs = {}): unknown[] {
-  return outputs.adminPassword === undefined ? [] : [outputs.adminPassword];
 }

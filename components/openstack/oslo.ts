@@ -30,8 +30,8 @@ export function keystoneUrl(cloud: Cloud, vip: "internal" | "public"): string {
 }
 
 /** Seconds. A connection whose server died while it was opened would hang for ever. */
-export function databaseTimeout({ former, timeFactor }: Cloud): number {
-  return former["database.timeoutSeconds"] ?? 60 * timeFactor;
+export function databaseTimeout({ timeFactor }: Cloud): number {
+  return 60 * timeFactor;
 }
 
 /** A database behind the internal VIP, whose account has the service's name. */
@@ -49,7 +49,7 @@ export function databaseSection(cloud: Cloud, account: string, name = account): 
   return {
     connection: databaseUrl(cloud, account, name),
     // HAProxy closes a connection that was idle for an hour.
-    connection_recycle_time: cloud.former["database.recycleSeconds"] ?? 600,
+    connection_recycle_time: 600,
     max_overflow: database.poolOverflow,
     max_pool_size: database.poolSize,
     max_retries: -1,
@@ -67,25 +67,15 @@ export function coordinationSection(cloud: Cloud, account: string): Section {
   };
 }
 
-/** Seconds. */
-function cacheTimeout(cloud: Cloud, which: "socket" | "tokenSocket"): number {
-  const formerMs = cloud.former["memcached.socketTimeoutMs"];
-  return formerMs === undefined ? timeoutsOf(cloud).cacheSeconds[which] : formerMs / 1000;
-}
-
-function cacheDeadRetry(cloud: Cloud): number {
-  return cloud.former["memcached.deadRetrySeconds"] ?? timeoutsOf(cloud).cacheSeconds.deadRetry;
-}
-
 export function cacheSection(cloud: Cloud, host: Pick<Host, "name">): Section {
   return {
     // The pool takes a dead memcached out for a while; the plain client fails on it each time.
     backend: "oslo_cache.memcache_pool",
     enabled: true,
     // After a short loss of the network all count as dead, and Keystone is several times slower without a cache.
-    memcache_dead_retry: cacheDeadRetry(cloud),
+    memcache_dead_retry: timeoutsOf(cloud).cacheSeconds.deadRetry,
     memcache_servers: memcachedServers(cloud, host),
-    memcache_socket_timeout: cacheTimeout(cloud, "socket"),
+    memcache_socket_timeout: timeoutsOf(cloud).cacheSeconds.socket,
   };
 }
 
@@ -122,9 +112,12 @@ export function authtokenSection(cloud: Cloud, account: string): Section {
   return {
     ...accountSection(cloud, account),
     interface: "internal",
-    memcache_pool_dead_retry: cacheDeadRetry(cloud),
+    memcache_pool_dead_retry: timeoutsOf(cloud).cacheSeconds.deadRetry,
     // keystonemiddleware takes whole seconds.
-    memcache_pool_socket_timeout: Math.max(1, Math.round(cacheTimeout(cloud, "tokenSocket"))),
+    memcache_pool_socket_timeout: Math.max(
+      1,
+      Math.round(timeoutsOf(cloud).cacheSeconds.tokenSocket),
+    ),
     memcached_servers: LOCAL_MEMCACHED,
     service_token_roles: "service",
     service_token_roles_required: true,

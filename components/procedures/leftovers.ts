@@ -1,8 +1,5 @@
-import * as fs from "node:fs";
-import * as path from "node:path";
 import { eventually, type Json, type OpenStack } from "../access/openstack";
-import { cloudFolder } from "../util/paths";
-import { isOfCloud, nameOf, type Pending, type State } from "../core/state";
+import { isOfCloud, nameOf, type State } from "../core/state";
 
 /**
  * What a killed pulumi made in the cloud's API without a note in the state. The next update removes it: it would meet that as a
@@ -68,18 +65,14 @@ export function matching(list: readonly Json[], inputs: Json, like: Required<Fin
  * @returns the names of their resources.
  */
 export async function removeLeftovers(
-  stack: string,
   { pending, resources }: State,
   login: () => Promise<OpenStack>,
 ): Promise<string[]> {
-  // Version 0.4 moved them from the state to this file.
-  const file = path.join(cloudFolder(stack), "leftovers.json");
-  const noted = fs.existsSync(file) ? (JSON.parse(fs.readFileSync(file, "utf8")) as Pending[]) : [];
   // Pulumi keeps an operation pending even after a later update has done it.
   const done = new Set(
     resources.filter((each) => !each.pendingReplacement).map(({ urn }) => nameOf(urn)),
   );
-  const begun = [...pending, ...noted]
+  const begun = pending
     .flatMap(({ type, resource }) => (type === "creating" ? resource : []))
     .filter((each) => isOfCloud(each) && each.type in FINDERS && !done.has(nameOf(each.urn)));
   const owned = new Set<unknown>(resources.map(({ id }) => id));
@@ -96,6 +89,5 @@ export async function removeLeftovers(
       removed.push(nameOf(urn));
     }
   }
-  fs.rmSync(file, { force: true });
   return removed;
 }

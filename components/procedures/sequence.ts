@@ -185,7 +185,7 @@ export class Sequence {
 
   private async repair(outputs: Outputs): Promise<void> {
     try {
-      const removed = await removeLeftovers(this.guards.cloud.stack, this.guards.state, () =>
+      const removed = await removeLeftovers(this.guards.state, () =>
         this.guards.login(outputs, "internal"),
       );
       for (const name of removed)

@@ -1,5 +1,4 @@
 import type { Cloud } from "../config";
-import { DEBIANS_RELEASE } from "../config/release";
 import type { Journal } from "../core/journal";
 import { CLOUD, nameOf, type State } from "../core/state";
 
@@ -20,8 +19,7 @@ export function deployedHistory({ resources }: State, journal: Journal): History
   if (!resources.some(({ urn }) => nameOf(urn).startsWith("keystone-configure-"))) return undefined;
   const last = resources.find(({ type }) => type === CLOUD)?.outputs?.releases as
     History | undefined;
-  if (!last) return { wanted: DEBIANS_RELEASE, oldest: DEBIANS_RELEASE, isMoving: false };
-  return { ...last, isMoving: last.isMoving && !journal.lastFinished };
+  return last && { ...last, isMoving: last.isMoving && !journal.lastFinished };
 }
 
 export function nextHistory({ finalRelease, release }: Cloud, last: History | undefined): History {

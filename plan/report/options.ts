@@ -42,7 +42,7 @@ export function changedOptions(plan: Plan): OptionChange[] {
 
 /** What the program works out of options that are shown, or reads from their files. */
 const DERIVED =
-  /^(?:fixes|former|layout|lock|project|stack|update|lab\.machineAddresses|networks\.\w+\.prefix)$/;
+  /^(?:fixes|layout|lock|project|stack|update|lab\.machineAddresses|networks\.\w+\.prefix)$/;
 
 /** Without those, and without what is empty. */
 function onlyOptions(path: Path, value: unknown): unknown {

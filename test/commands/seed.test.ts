@@ -80,7 +80,8 @@ test.serial("a state of an earlier version gives the seed back by its history", 
   await editState(asEarlierVersion);
   clone.checkOut();
   const refused = await clone.attempt('eval "$(./cloud env)"; pulumi up --yes --stack dev');
-  t.regex(refused.said, /expected the seed of this cloud .* got none\. .*\.\/cloud secret recover/);
+  t.regex(refused.said, /the state is from before version 0\.5\.0\. Fix: \.\/cloud migrate/);
+  await clone.run("./cloud migrate --yes");
   await clone.run("./cloud secret recover");
   t.is(await options(), configuration);
 });
@@ -97,8 +98,11 @@ test.serial("an earlier version that was killed has no copy, and gets no new see
 
 for (const version of ["this", "an earlier"]) {
   test.serial(`another seed is refused on a state of ${version} version`, async (t) => {
-    if (version !== "this") await editState(asEarlierVersion);
     await clone.run("./cloud config set seed --secret", OTHER);
+    if (version !== "this") {
+      await editState(asEarlierVersion);
+      await clone.run("./cloud migrate --yes");
+    }
     const other = clone.read();
     for (const line of ["./cloud up", "./cloud backup --password", "./cloud pulumi preview"]) {
       const { said, status } = await clone.attempt(line);

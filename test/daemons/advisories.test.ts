@@ -7,7 +7,7 @@ import { RUNNER } from "../../components/core/document";
 import { scriptPath } from "../../components/util/paths";
 import { dropInPath } from "../../components/util/render";
 import { ADVISORIES, DEBIANS_VERSIONS } from "../unit/support/advisories";
-import { development } from "../unit/support/clouds";
+import { older } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { documentsOn, filesOn } from "../unit/support/rendered";
@@ -45,7 +45,7 @@ async function startDatabase(image: Image, port: number, tls: string): Promise<v
 /** A controller with the release's code, and some of its files. */
 async function controller(release: string) {
   const plan = await planOf({
-    ...development.options,
+    ...older.options,
     release,
     security: { tls: "required" },
     volumeBackends: [{ name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" }],

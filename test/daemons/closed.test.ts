@@ -2,7 +2,7 @@ import test from "ava";
 import { CLOSED, CLOSED_PATH } from "../../components/config/restore";
 import { scriptFile } from "../../components/core/document";
 import { set } from "../fixtures/config/fixtures";
-import { development } from "../unit/support/clouds";
+import { older } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
@@ -10,7 +10,7 @@ import { plannedImage } from "./support/planned";
 
 test("after a restore, users and nova-compute wait until the cloud is opened", async (t) => {
   t.timeout(300_000);
-  const options = structuredClone(development.options);
+  const options = structuredClone(older.options);
   set(options, "backup", {
     repository: "/mnt/backup",
     restore: { id: "a".repeat(64), rebuild: 2 },

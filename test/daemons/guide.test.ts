@@ -1,13 +1,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { development, five } from "../unit/support/clouds";
+import { older, five } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
 test("a controller passes the Security Guide's checks, except those that SECURITY.md explains", async (t) => {
   const plan = await planOf(
-    { ...development.options, security: { tls: "required" }, tls: five.options.tls },
+    { ...older.options, security: { tls: "required" }, tls: five.options.tls },
     { stack: five.stack },
   );
   const image = await plannedImage(plan, "ctl1");

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { development } from "../unit/support/clouds";
+import { older } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
@@ -9,7 +9,7 @@ import { plannedImage } from "./support/planned";
 
 test("a burst waits, an overload is refused at once, and a client that left causes no work", async (t) => {
   t.timeout(300_000);
-  const image = await plannedImage(await planOf(development.options), "ctl1");
+  const image = await plannedImage(await planOf(older.options), "ctl1");
   t.teardown(() => {
     image.close();
   });

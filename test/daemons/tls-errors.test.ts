@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { dropInPath } from "../../components/util/render";
-import { development } from "../unit/support/clouds";
+import { older } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
@@ -38,7 +38,7 @@ const environmentOf = (unit: string) =>
   /^Environment=(PYTHONPATH=.*)$/m.exec(image.read(dropInPath(unit)))?.[1] ?? "";
 
 test.before(async () => {
-  const options = { ...development.options, security: { tls: "required" } };
+  const options = { ...older.options, security: { tls: "required" } };
   image = await plannedImage(await planOf(options), "ctl1");
   const program = fs.readFileSync(path.join(__dirname, "support/two_connections.py"), "utf8");
   image.must("cat >/tmp/program.py", program);

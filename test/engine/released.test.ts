@@ -1,9 +1,10 @@
+import * as fs from "node:fs";
+import * as path from "node:path";
 import test from "ava";
 import { findingsInCloud, previewOf, resourcesOf } from "../../cli/operations/drift/cloud";
 import { previewPlan } from "../../cli/operations/drift/repair";
 import { PACKAGE } from "../../components/util/paths";
 import { CLOUD } from "../../components/core/state";
-import { untied } from "../../components/guards/tied-content";
 import { password } from "../../components/secrets";
 import { nameOf, parsePlan } from "../../plan/plan";
 import { optionsOf, SEED } from "../fixtures/config/fixtures";
@@ -60,15 +61,7 @@ for (const backend of ["lab", "libvirt"]) {
     async (t) => {
       const { files, state } = readRecording(`a54220de-${backend}`);
       const text = files[STACK_FILE]!.replace(/^( +)- name: ctl1$/m, "$&\n$1  rebuild: 2");
-      const asReleased = { files: { ...files, [STACK_FILE]: text }, state };
-      await t.throwsAsync(preview(asReleased), {
-        message: /reinstalls ctl1\. Fix: run \.\/cloud up/,
-      });
-      const resources = untied(state.deployment.resources, [{ name: "ctl1" }]);
-      const { steps } = await preview({
-        ...asReleased,
-        state: { ...state, deployment: { ...state.deployment, resources } },
-      });
+      const { steps } = await preview({ files: { ...files, [STACK_FILE]: text }, state });
       const replaced = steps.filter(({ op }) => op === "replace").map(({ urn }) => nameOf(urn));
       t.true(replaced.includes("base-configure-ctl1"));
       t.deepEqual(
@@ -78,6 +71,42 @@ for (const backend of ["lab", "libvirt"]) {
     },
   );
 }
+
+test.serial("an older stack is refused until migrate has run, which can run twice", async (t) => {
+  const [{ files, state }, site] = [readRecording("406dae8-lab"), new Site(PACKAGE)];
+  t.teardown(() => {
+    site.close();
+  });
+  const text = `${files[STACK_FILE]!.replace("config:\n", "$&  openstack-ha:nova: {debug: true}\n")}# mine\n`;
+  await site.restore({ files: { ...files, [STACK_FILE]: text }, state });
+  const read = (file: string): string => fs.readFileSync(path.resolve(site.work, file), "utf8");
+  await t.throwsAsync(site.pulumi("up", "--yes", "--skip-preview"), {
+    message: /nova\.debug: this option is from before version 0\.5\.0\. Fix: \.\/cloud migrate/,
+  });
+  const checked = await site.cloud("migrate", "--check");
+  t.is(checked.status, 1, checked.stderr);
+  t.regex(checked.stdout, /^- {2}openstack-ha:nova: /m);
+  t.is(read(STACK_FILE), text);
+
+  const copies = /^Migrated\. (\S+) has/m.exec(await site.migrate())![1]!;
+  t.is(read(`${copies}/${STACK_FILE}`), text);
+  t.false(read(`${copies}/state.json`).includes(CLOUD));
+  t.like(optionsOf(read(STACK_FILE)), {
+    config: { "nova.conf": { DEFAULT: { debug: true } } },
+    nova: undefined,
+    release: "2025.1",
+    security: { tls: "off" },
+  });
+  t.regex(read(STACK_FILE), /# mine/);
+  t.false((await site.pulumi("stack", "export")).includes(SEED));
+  t.regex(await site.migrate(), /nothing to migrate/);
+
+  // Only the state is older now.
+  await site.pulumi("stack", "import", "--file", path.resolve(site.work, copies, "state.json"));
+  const message = /the state is from before version 0\.5\.0\. Fix: \.\/cloud migrate/;
+  await t.throwsAsync(site.pulumi("up", "--yes", "--skip-preview"), { message });
+  t.regex((await site.cloud("credentials")).stderr, message);
+});
 
 test("a recorded stack file leaves the release and TLS to the defaults of its time", (t) => {
   const { release, security } = optionsOf(readRecording("a54220de-lab").files[STACK_FILE]!);
@@ -106,7 +135,11 @@ test.serial("drift can preview the cloud's resources while steps await their bun
     site.close();
   });
   await site.restore(recording);
-  const resources = resourcesOf(recording.state.deployment.resources);
+  await site.migrate();
+  const { deployment } = JSON.parse(
+    await site.pulumi("stack", "export", "--show-secrets"),
+  ) as Recording["state"];
+  const resources = resourcesOf(deployment.resources);
   const plan = async (flags: readonly string[]) =>
     parsePlan(await site.pulumi("preview", "--json", ...flags));
   const { steps } = await previewOf(resources, plan);

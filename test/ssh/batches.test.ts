@@ -44,6 +44,8 @@ test.before(async () => {
     const { said, status } = await up();
     if (status !== 0) throw new Error(said);
     site.useCode(PACKAGE);
+    const migrated = await cloud("migrate", "--yes");
+    if (migrated.status !== 0) throw new Error(migrated.said);
   } finally {
     fs.rmSync(released, { recursive: true });
   }

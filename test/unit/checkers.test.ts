@@ -4,7 +4,7 @@ import { RUNNER } from "../../components/core/document";
 import { keyParams } from "../../components/openstack/keystone/keys";
 import { COMMON_NAMESPACES } from "../../components/release/validator";
 import { filesOnly, hostImage, labHost, stdin } from "../daemons/support/planned";
-import { development, five, type SnapshotCloud } from "./support/clouds";
+import { older, five, type SnapshotCloud } from "./support/clouds";
 import type { Image, Said } from "./support/image";
 import { planOf, stepsOf, type Document, type Planned } from "./support/plan";
 import { documentsOn, filesOn, labSpecs } from "./support/rendered";
@@ -28,12 +28,12 @@ type Place = readonly [SnapshotCloud, string];
 
 /** Controllers, which are network and storage hosts too. */
 const HOSTS: readonly Place[] = [
-  [development, "ctl1"],
+  [older, "ctl1"],
   // Its addresses do not follow from its number.
   [five, "echo"],
 ];
 const COMPUTES: readonly Place[] = [
-  [development, "cmp1"],
+  [older, "cmp1"],
   [five, "foxtrot"],
 ];
 const subjects = new Map<string, Subject>();

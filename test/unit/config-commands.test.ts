@@ -19,18 +19,18 @@ const BMC_PASSWORD = added("secrets: {pacemaker-bmc: {secure: v1:abc}}");
 test.serial("check prints the configuration and its warnings, and no secret", async (t) => {
   const text = edited(
     EXAMPLE,
-    added("nova: {debug: true}"),
+    added("secretVersions: {ceph-mon: 2}"),
     added("seed: {secure: v1:abc}"),
     BMC_PASSWORD,
   );
   const configuration = configurationOf(
-    parsedCloud({ ...optionsOf(EXAMPLE), nova: { debug: true } }, "dev"),
+    parsedCloud({ ...optionsOf(EXAMPLE), secretVersions: { "ceph-mon": 2 } }, "dev"),
   );
   const site = new Site(t, text);
   const { status, stdout, stderr } = await site.config("check");
   t.is(status, 0, stderr);
   t.deepEqual(parse(stdout), configuration);
-  t.regex(stderr, /^warning: openstack-ha:nova\.debug: .*\n$/);
+  t.regex(stderr, /^warning: openstack-ha:secretVersions\.ceph-mon: .*\n$/);
   const warnings = [stderr.slice("warning: ".length, -1)];
   t.deepEqual(JSON.parse((await site.config("check --json")).stdout), {
     errors: [],

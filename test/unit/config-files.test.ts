@@ -3,7 +3,7 @@ import { sshConfig } from "../../components/access/credentials";
 import { ConfigError, resolveSource, withFiles } from "../../components/config";
 import { LIMITS } from "../../components/config/limits";
 import type { Resolved } from "../../components/config/parse";
-import { acceptedSchema, type JsonSchema } from "../../components/config/schema";
+import { jsonSchema, type JsonSchema } from "../../components/config/schema";
 import { respellAt } from "../../components/config/spelling";
 import { readStackFile } from "../../components/config/stack-file";
 import type { Path } from "../../components/config/tree";
@@ -127,7 +127,7 @@ test("every option takes the other spellings of its type", (t) => {
       visit(inner, [...path, name]);
     }
   };
-  visit(acceptedSchema(BUILT_IN), []);
+  visit(jsonSchema(BUILT_IN), []);
 });
 
 const nested = [...Array(9).keys()].map((i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);

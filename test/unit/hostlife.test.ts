@@ -182,6 +182,7 @@ test.serial(
       "ceph-client",
       "housekeeping",
       "nova-compute",
+      "release",
       "watchdog",
     ]);
     const after = (name: string, other: string): boolean =>

@@ -813,7 +813,7 @@ test("OVN's databases restart while those of the others have the majority", asyn
   const may = (...addresses: string[]): Promise<string> => {
     const lines = addresses.map((address, i) => `    aaa${i} (aaa${i} at tcp:${address}:${port})`);
     r.write("host/servers", SERVERS(...lines));
-    return restarts(r, "ovn", { address: "127.0.0.3", members: addresses });
+    return restarts(r, "ovn", { address: "127.0.0.3", members: addresses, sb_probe_port: port });
   };
   t.regex(await may("127.0.0.3"), /^unchanged/);
   t.regex(await may("127.0.0.1", "127.0.0.1", "127.0.0.3"), /^unchanged/);

@@ -24,7 +24,6 @@ import {
 import { mayLogIn } from "../../components/hosts/firewall";
 import { givenSecrets } from "../../components/config/given-secrets";
 import { claimsOf } from "../../components/secrets/versions";
-import { CLOUD, deployedCloud } from "../../components/core/state";
 import { planOf } from "./support/plan";
 import { documentsOn } from "./support/rendered";
 
@@ -59,7 +58,7 @@ function textOn(cloud: Cloud, name: string): string {
 
 // prettier-ignore
 const HOSTS: [example: string, host: string, has: string[], lacks: string[]][] = [
-  ["three-servers", "node1", ["ovn-encap-ip=10.20.0.11", "uplink.sh unmap - trunk:brp-trunk:bond0", "reserved_host_cpus = 3", "ip saddr { 10.20.0.11, 10.20.0.12, 10.20.0.13, 10.20.2.0/24 } accept", "ip saddr { 10.20.8.0/24 } tcp dport { 22 }", "ExecStartPre=+/usr/local/lib/openstack-ha/cluster_host.py"], ["from_external", '"fence": {']],
+  ["three-servers", "node1", ["ovn-encap-ip=10.20.0.11", "uplink.sh unmap - trunk:brp-trunk:bond0", "reserved_host_cpus = 3", "ip saddr { 10.20.0.11, 10.20.0.12, 10.20.0.13, 10.20.2.0/24 } tcp dport != ", "ip saddr { 10.20.8.0/24 } tcp dport { 22 }", "ExecStartPre=+/usr/local/lib/openstack-ha/cluster_host.py"], ["from_external", '"fence": {']],
   ["twelve-hosts", "ctl1", ["ovn-bridge-mappings=trunk:brp-trunk", 'iifname != "bond0.115"', "password = ${secret:ldap-bind}", "${secret:alert-on-call}", "vault.example.org", "backup_share = 10.20.2.50:/backups"], []],
   ["twelve-hosts", "cmp6", ["ovn-encap-ip=10.20.1.26", "logs.example.org"], ["enable-chassis-as-gw", "ldap-bind"]],
   ["one-bond-two-tiers", "node1", ["enabled_backends = ceph,sata", "default_volume_type = ceph", "profile rbd pool=volumes-sata", '"volumes-sata ssd"', "enable_distributed_floating_ip = true", "ip6 saddr { 2001:db8:140::/64, 2001:db8:1000::/48"], []],
@@ -187,7 +186,7 @@ const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
   ["three-servers", { "vips.internal": "10.20.0.9", "vips.public": "10.20.0.9" }, /it is also the internal VIP/],
   ["two-ports", {}, /Corosync can fence/],
   ["three-servers", { "networks.storage": undefined, "networks.replication": { cidr: "10.20.3.0/24" }, "inventory.nics.storage": undefined, "inventory.nics.replication": { name: "eno3" } }, /^(?!.*recovery)/],
-  ["three-servers", { firewall: undefined }, /users can also reach SSH and the internal APIs, which have no TLS/],
+  ["three-servers", { firewall: undefined, "security.tls": "off" }, /users can also reach SSH and the internal APIs, which have no TLS/],
   ["three-servers", { firewall: undefined, "security.tls": "required" }, /users can also reach SSH and the internal APIs\. Fix/],
   ["two-servers", { "volumeBackends[0].options.target_ip_address": "10.20.2.21" }, /it is an address of cmp1/],
   ["three-servers", { physicalNetworks: [], providerNetworks: [] }, /no way outside/],
@@ -323,20 +322,6 @@ test("live migration has its network in Nova, QEMU, SSH, the firewall and the ce
   t.regex(text, /ip saddr \{[^}]* 10\.20\.4\.12[^}]*\} tcp dport \{ 49152-49215 \}/);
   t.regex(text, /ip saddr \{[^}]* 10\.20\.4\.0\/24 \} tcp dport \{ 22,/);
   t.deepEqual(claimsOf(cloud, "tls-host-node1")!.names, ["node1", "10.20.0.11", "10.20.4.11"]);
-});
-
-test("a state from before that network migrates over the management network", (t) => {
-  const { hosts, layout, networks } = cloudOf("three-servers");
-  const configuration: unknown = JSON.parse(
-    JSON.stringify({ hosts, layout, networks }, (key, value: unknown) =>
-      key === "migration" ? undefined : value,
-    ),
-  );
-  t.deepEqual(deployedCloud([{ urn: "", type: CLOUD, outputs: { configuration } }]), {
-    hosts,
-    layout,
-    networks,
-  });
 });
 
 const ON_CMP1 = {

@@ -42,7 +42,11 @@ test("each client of RabbitMQ asks for quorum queues and streams, and knows ever
     t.false(file.content.includes("rabbit_ha_queues"), label);
     const service = file.step.split("-")[0]!;
     const [login, port, vhost] = requiresTls(file.cloud)
-      ? [`${service}-2:\${secret:${service}-bus}`, 5671, service.replace("nova", "")]
+      ? [
+          `${service}${file.cloud.security.generation > 1 ? "-2" : ""}:\${secret:${service}-bus}`,
+          5671,
+          service.replace("nova", ""),
+        ]
       : ["openstack:${secret:rabbitmq-openstack}", 5672, ""];
     t.is(
       option(file, "DEFAULT", "transport_url"),

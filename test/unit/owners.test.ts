@@ -95,6 +95,6 @@ test("a leftover is found on a later page, and never in another project or domai
       inputs: { name: "x", external: true },
     },
   }));
-  await removeLeftovers("owners", { pending, resources: [] }, () => Promise.resolve(api));
+  await removeLeftovers({ pending, resources: [] }, () => Promise.resolve(api));
   t.deepEqual(changes, ["DELETE /v2.0/networks/admin", "DELETE /v3/users/default"]);
 });

@@ -46,7 +46,7 @@ test.serial("the example stacks keep all rules", async (t) => {
   ] as const) {
     t.deepEqual(
       broken(await judged(options, stack)),
-      stack === "libvirt" ? ["tls-for-keystone-alone", "tls-between-hosts"] : [],
+      stack === "libvirt" ? ["tls-for-keystone-alone"] : [],
       stack,
     );
   }

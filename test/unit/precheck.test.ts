@@ -171,10 +171,9 @@ test("hosts that are as the inventory says: nothing is wrong", (t) => {
 test("2026.1 needs amd64 on the hosts that run OpenStack's code", (t) => {
   const facts = good();
   for (const name of ["cmp1", "sto1"]) facts.hosts[name]!.architecture = "arm64";
-  t.deepEqual(judged(facts), []);
-  const newest = parsedCloud({ ...raw, release: "2026.1" }, "production");
+  t.deepEqual(judge(parsedCloud({ ...raw, release: "2025.1" }, "production"), facts, keys), []);
   t.deepEqual(
-    judge(newest, facts, keys)
+    judged(facts)
       .filter(({ fix }) => fix.includes("amd64"))
       .map(({ host }) => host),
     ["cmp1"],

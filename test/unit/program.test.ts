@@ -339,7 +339,8 @@ test("what makes hosts, and the image of guests, has its time, and is not repeat
       "amphora-image-file": "40m",
       "content-guest": "20m",
       "content-file-debian-13": "40m",
-    }[name];
+      "release-copy": "60m",
+    }[name.replace(/^(release-copy)-.*/, "$1")];
     const expected = limit
       ? { create: limit, update: limit, delete: "" }
       : { create: "40m", update: "40m", delete: "10m" };
@@ -447,7 +448,7 @@ test("secrets reach the hosts by one resource each, and the search above can fin
     t.true(inspect(dev.named(`base-secrets-${host}`).inputs.stdin).secret);
     const store = storeOf(dev, host);
     const known = Object.keys(store).filter((name) => secrets.has(name));
-    t.true(known.length > 5, host);
+    t.true(known.length > 3, host);
     for (const name of known) t.is(store[name]?.value, secrets.get(name), name);
   }
 });
@@ -661,10 +662,7 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown, Options?]>> = {
   "acme-account": ["tls", five.options.tls],
   "tls.acme.email": TLS,
   ...Object.fromEntries(
-    ["security", "cinder-bus", "neutron-bus", "nova-bus", "nova-compute"].map((name) => [
-      name,
-      ["security.tls", "used"] as const,
-    ]),
+    ["security", "rabbitmq-openstack"].map((name) => [name, ["security.tls", "used"] as const]),
   ),
   "tls.authority": TLS,
   "tls.certificate": TLS,
@@ -870,10 +868,15 @@ const MADE_UP = [
   ...["cinder", "glance", "neutron", "nova", "placement"].flatMap((name) => [
     `registration-endpoint-${name}-internal.serviceId`,
     `registration-endpoint-${name}-public.serviceId`,
-    ...["admin", "service"].flatMap((role) =>
-      ["projectId", "roleId", "userId"].map((id) => `registration-role-${name}-${role}.${id}`),
-    ),
   ]),
+  ...[
+    ...["cinder", "glance", "neutron", "nova", "nova-compute", "placement"].map(
+      (name) => `${name}-service`,
+    ),
+    ...["cinder-admin", "nova-admin"],
+  ].flatMap((role) =>
+    ["projectId", "roleId", "userId"].map((id) => `registration-role-${role}.${id}`),
+  ),
 ].sort();
 
 test.serial(
@@ -911,13 +914,16 @@ test.serial(
     ).filter((name) => !name.includes(".connection"));
     t.deepEqual(later, [
       "base-secrets.stdin-*",
+      "content-provider.cacertFile",
       "content-provider.password",
       "lab-host.environment-*",
       "lab-host.stdin-*",
+      "registration-provider.cacertFile",
       "registration-provider.password",
-      ...["cinder", "glance", "neutron", "nova", "placement"].map(
+      ...["cinder", "glance", "neutron", "nova-compute", "nova", "placement"].map(
         (name) => `registration-user-${name}.password`,
       ),
+      "release-copy.stdin-*",
     ]);
   },
 );

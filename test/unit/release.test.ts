@@ -30,6 +30,8 @@ import { type Planned, planOf, stepsOf } from "./support/plan";
 const [OLD, NEW] = ["2025.1", "2026.1"];
 const options = (more: Options) => ({
   ...development.options,
+  // Most of these tests upgrade it.
+  release: OLD,
   services: [...optionalServices(BUILT_IN)],
   ...more,
 });
@@ -90,7 +92,7 @@ function outOfOrder(plan: Planned, steps: string): string[] {
 }
 
 test("a release is written as a text, a number or a name", (t) => {
-  t.is(cloudWith({}).release, OLD);
+  t.is(parsedCloud(development.options, "dev").release, NEW);
   for (const release of [NEW, 2026.1, " 2026.1 ", "Gazpacho"])
     t.is(cloudWith({ release }).release, NEW);
   for (const release of ["2025.2", "2027.1", "2026x1"])

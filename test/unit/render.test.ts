@@ -64,7 +64,6 @@ test("the cloud of five sets every option there is, and none to its default", (t
     same.filter((option) => !/^(?:inventory|libvirt)\./.test(option) && !OF_LAYOUTS.test(option)),
     [
       // release.test.ts has these.
-      "release",
       "finalRelease",
       "backend",
       "safeDefaults",
@@ -86,6 +85,8 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "backup.restore.id",
       "backup.restore.rebuild",
       "monitoring.prometheus",
+      // Its other values are steps of a move, which security.test.ts has.
+      "security.tls",
       "security.authority",
       "security.rotation",
       // extensions.test.ts has these.

@@ -14,7 +14,7 @@ import { LEAST_LIMIT, report } from "../../plan/report/markdown";
 import { withoutSecrets } from "../../cli/project/room";
 import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
 import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
-import { development, five } from "./support/clouds";
+import { development, five, older } from "./support/clouds";
 import { planOf, stepsOf } from "./support/plan";
 import { temporaryFolder } from "./support/runner";
 import { changedOptions } from "../../plan/report/options";
@@ -564,6 +564,7 @@ test.serial(
     const authority = "tls/production.example.pem";
     const plans = [
       await planOf(options),
+      await planOf({ ...options, ...older.options }),
       await planOf({
         ...readStackFile("Pulumi.laptop.yaml"),
         hosts: [

@@ -163,6 +163,7 @@ test("a lab has its hosts, and an image for each mixture of roles", (t) => {
       "lab-image-controller-network-storage",
       "lab-machine",
       "lab-network",
+      ...["cmp1", "cmp2", "ctl1", "ctl2", "ctl3"].map((host) => `release-copy-${host}`),
     ],
   );
   // An image for each mixture of roles.
@@ -198,6 +199,7 @@ const SECRETS_OF_KINDS: readonly (readonly string[])[] = [
     "ceph-glance",
     "ceph-mon",
     "cinder",
+    "cinder-bus",
     "cinder-db",
     "corosync-authkey",
     "glance",
@@ -211,28 +213,35 @@ const SECRETS_OF_KINDS: readonly (readonly string[])[] = [
     "keystone-fernet-1",
     "keystone-fernet-2",
     "neutron",
+    "neutron-bus",
     "neutron-db",
     "neutron-metadata",
     "nova",
+    "nova-bus",
     "nova-db",
     "pacemaker-bmc",
     "placement",
     "placement-db",
     "rabbitmq-cookie",
-    "rabbitmq-openstack",
+    "tls-authority-controller",
+    "tls-authority-host",
+    "tls-authority-scraper",
+    "tls-controller-HOST",
+    "tls-host-HOST",
   ],
   // A server that breaks out of its host finds no database's password, and nobody's who may change Ceph.
   [
     "ceph-cinder",
-    "cinder",
-    "neutron",
     "neutron-metadata",
-    "nova",
-    "placement",
-    "rabbitmq-openstack",
+    "nova-bus",
+    "nova-compute",
     "ssh-known-cmp1",
     "ssh-known-cmp2",
     "ssh-nova",
+    "tls-authority-controller",
+    "tls-authority-host",
+    "tls-authority-scraper",
+    "tls-host-HOST",
   ],
 ];
 
@@ -242,8 +251,10 @@ test("each kind of host gets exactly these secrets", (t) => {
     for (const host of on) {
       t.true(inspect(dev.named(`base-secrets-${host}`).inputs.stdin).secret);
       const store = storeOf(dev, host);
-      t.deepEqual(Object.keys(store).sort(), SECRETS_OF_KINDS[i], host);
-      for (const [name, each] of Object.entries(store)) {
+      const expected = SECRETS_OF_KINDS[i]!.map((name) => name.replace("HOST", host));
+      t.deepEqual(Object.keys(store).sort(), expected, host);
+      // security.test.ts reads the certificates.
+      for (const [name, each] of Object.entries(store).filter(([key]) => !key.startsWith("tls-"))) {
         const value = name.startsWith("ssh-known-")
           ? sshKeyPair({
               seed: SEED,

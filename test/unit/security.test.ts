@@ -144,7 +144,10 @@ function deployed(security: Options, journal = {}): State {
 
 test("a running cloud takes one finished step at a time", (t) => {
   const refusal = (was: Options, now: Options, journal = {}) =>
-    securityRefusals(cloudWith(now), deployed(was, journal)).join();
+    securityRefusals(
+      cloudWith({ tls: "off", ...now }),
+      deployed({ tls: "off", ...was }, journal),
+    ).join();
   t.deepEqual(securityRefusals(cloudWith({ tls: "required" }), { pending: [], resources: [] }), []);
   t.is(refusal({}, { tls: "offered" }), "");
   t.is(refusal({ tls: "offered" }, {}, { step: "failed" }), "");

@@ -10,7 +10,7 @@ test("each step of a rotation may follow the last, and no other seed", (t) => {
   const follows = (last: Step, next: Step): boolean => {
     const outputs = { seedFingerprints: seedFingerprints(...last) };
     const state = { resources: [{ urn: "cloud", type: CLOUD, outputs }], pending: [] };
-    return seedRefusals(...next, state, () => t.fail("it needs no passphrase")).length === 0;
+    return seedRefusals(...next, state).length === 0;
   };
   const steps = [
     step(1, "a"),

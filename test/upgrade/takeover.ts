@@ -70,6 +70,11 @@ async function deploy(edit: (text: string) => string): Promise<void> {
     replaceCode();
     adopt();
   }
+  // The last release needs no command.
+  if (RELEASE !== LAST_RELEASE) {
+    await shell("./cloud migrate --yes");
+    adopt();
+  }
   for (const host of hosts) await onHost(host, `echo ${MARK} >/run/mark`);
   secrets = await secretDigests();
   server = await serverWithVolume();

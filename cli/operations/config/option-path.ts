@@ -2,7 +2,7 @@ import type { Source } from "../../../components/config";
 import type { Catalogue } from "../../../components/config/catalogue";
 import { chooseAmong, formatPath } from "../../../components/config/errors";
 import { optionOf, ownOptions } from "../../../components/config/namespace";
-import { acceptedSchema, keysOf, schemaAt } from "../../../components/config/schema";
+import { jsonSchema, keysOf, schemaAt } from "../../../components/config/schema";
 import { respellKey } from "../../../components/config/spelling";
 import { type Path, valueAt } from "../../../components/config/tree";
 import { namesOf, openStackFile } from "../../project/stack-file";
@@ -34,7 +34,7 @@ export function refuseUnknown(option: Path, { catalogue, raw: options }: Source)
   for (const [i, key] of option.entries()) {
     const parent = option.slice(0, i);
     const here = formatPath([...parent, key]);
-    if (!schemaAt(acceptedSchema(catalogue), [...parent, key]))
+    if (!schemaAt(jsonSchema(catalogue), [...parent, key]))
       throw new Error(
         `${here}: there is no such option. Fix: ${alternative(catalogue, parent, String(key))}`,
       );
@@ -46,7 +46,7 @@ export function refuseUnknown(option: Path, { catalogue, raw: options }: Source)
 }
 
 function alternative(catalogue: Catalogue, parent: Path, key: string): string {
-  const schema = schemaAt(acceptedSchema(catalogue), parent);
+  const schema = schemaAt(jsonSchema(catalogue), parent);
   if (schema?.properties) return chooseAmong(key, keysOf(schema));
   if (schema?.items) return `name an item by its index, such as '${formatPath([...parent, 0])}'`;
   if (parent[0] === "config") return `write it like 'config["nova.conf"].DEFAULT.debug'`;

@@ -1,7 +1,7 @@
 import * as readline from "node:readline/promises";
 import { buffer } from "node:stream/consumers";
 import type { Catalogue } from "../../../components/config/catalogue";
-import { acceptedSchema, schemaAt } from "../../../components/config/schema";
+import { jsonSchema, schemaAt } from "../../../components/config/schema";
 import { type Notes, respellAt } from "../../../components/config/spelling";
 import type { Path } from "../../../components/config/tree";
 import { parseYaml } from "../../../components/config/yaml";
@@ -29,7 +29,7 @@ export async function askValue(secret: boolean): Promise<string> {
 
 /** With the type of its option. A doubtful one stays as it is, for the check to refuse. */
 export function typedValue(catalogue: Catalogue, option: Path, given: string): unknown {
-  const { type } = schemaAt(acceptedSchema(catalogue), option)!;
+  const { type } = schemaAt(jsonSchema(catalogue), option)!;
   if (Array.isArray(type)) {
     // Only what reads the same again: 0644 and 2.10 stay text.
     return (

@@ -60,8 +60,8 @@ export async function previewOf(
 }
 
 /**
- * Flags that select resources. In a state of version 0.4 they are not below the cloud's component yet, so the pattern matches them
- * at both places, and that component has to be created.
+ * Flags that select resources. A site may have given the cloud's component another name or parent since the last update, so the pattern
+ * matches them at both places.
  */
 export function targeting(
   flag: "--target" | "--target-replace",

@@ -67,7 +67,7 @@ function partsOf(value: unknown): Options | undefined {
 function asOptions(configuration: Configuration): Options {
   const { hosts, inventory, lab, networks } = configuration;
   return {
-    ...omit(configuration, "catalogue fixes former layout lock none project stack update"),
+    ...omit(configuration, "catalogue fixes layout lock none project stack update"),
     hosts: hosts.map((host) => ({
       ...omit(host, "fullName otherNetworks ports"),
       bmc: host.bmc && omit(host.bmc, "authority"),

@@ -144,7 +144,7 @@ function haproxyFiles({ cloud, host, services }: Target): ServiceFiles {
 
 /** haproxy.cfg: one `listen` section a frontend of the catalogue. */
 function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[]): string {
-  const { former, haproxy } = cloud;
+  const { haproxy } = cloud;
   const { databaseCheckSeconds, proxyConnectSeconds } = timeoutsOf(cloud);
   const sections = services.flatMap((service) =>
     (service.frontends ?? []).flatMap((frontend) => [
@@ -189,10 +189,10 @@ function haproxyConf(cloud: Cloud, host: HostConfig, services: readonly Service[
       "option dontlognull",
       "option redispatch 1",
       "retries 3",
-      `timeout check ${former["haproxy.checkTimeout"] ?? `${databaseCheckSeconds}s`}`,
-      `timeout client ${former["haproxy.clientTimeout"] ?? haproxy.serverTimeout}`,
+      `timeout check ${databaseCheckSeconds}s`,
+      `timeout client ${haproxy.serverTimeout}`,
       // Then a request goes to the next server.
-      `timeout connect ${former["haproxy.connectTimeout"] ?? `${proxyConnectSeconds}s`}`,
+      `timeout connect ${proxyConnectSeconds}s`,
       "timeout http-request 10s",
       "timeout queue 1m",
       `timeout server ${answerTimeout(cloud)}`,
@@ -220,7 +220,7 @@ function routes(cloud: Cloud, services: readonly Service[], from: Frontend): str
 
 function checkPace(cloud: Cloud, { costlyCheck }: Frontend): string {
   // Every 500 ms the checks took most of a core at rest.
-  const inter = cloud.former["haproxy.observedInterMs"] ?? 2000;
+  const inter = 2000;
   // Slow hosts check less often. Two requests that fail to connect still mark a dead host down.
   const slow = inter * cloud.timeFactor;
   if (costlyCheck) return `inter ${5 * slow}ms downinter ${slow}ms`;
@@ -262,7 +262,7 @@ function listen(
             : []),
           "balance leastconn",
           // A busy API takes seconds to answer. One that hangs gets few requests, because the first ones never end.
-          `timeout check ${cloud.former["haproxy.observedCheckTimeout"] ?? `${10 * cloud.timeFactor}s`}`,
+          `timeout check ${10 * cloud.timeFactor}s`,
           ...RETRIES,
           // A request that waits for a dead host fails then, and is repeated too.
           "option srvtcpka",
@@ -359,10 +359,8 @@ function answerTimeout({ haproxy, timeFactor }: Cloud): string {
   return haproxy.serverTimeout.replace(/^\d+/, (amount) => String(Number(amount) * timeFactor));
 }
 
-function longTimeout({ former, timeFactor }: Cloud, { singleWriter }: Frontend): string {
-  return singleWriter
-    ? (former["haproxy.databaseTimeout"] ?? "1h")
-    : (former["haproxy.patientTimeout"] ?? `${timeFactor}h`);
+function longTimeout({ timeFactor }: Cloud, { singleWriter }: Frontend): string {
+  return singleWriter ? "1h" : `${timeFactor}h`;
 }
 
 const relaySocket = (frontend: Frontend, server: string): string =>

@@ -169,7 +169,7 @@ function bootstrapContent(target: Target): StepContent {
       resources: resourcesXml(target, peers),
       constraints: constraintsXml(target),
       "fencing-topology": topologyXml(cloud),
-      rsc_defaults: defaultsXml(cloud),
+      rsc_defaults: defaultsXml(),
     },
     script: [...SBD_SCRIPTS, "pacemaker/bootstrap.sh"],
     timeout: stepSeconds(cloud),
@@ -218,7 +218,7 @@ function corosyncConf(cloud: Cloud): string {
       "crypto_cipher: aes256",
       "crypto_hash: sha384",
       `token: ${cloud.corosync.token}`,
-      `token_coefficient: ${cloud.former["corosync.tokenCoefficient"] ?? 0}`,
+      "token_coefficient: 0",
     ]),
     `nodelist {\n${nodes.join("\n")}\n}`,
     block("quorum", ["provider: corosync_votequorum"]),
@@ -235,7 +235,7 @@ function block(name: string, content: readonly string[], indent = "    "): strin
 /** Options of the cluster as a whole. */
 function clusterOptions(cloud: Cloud): Record<string, string> {
   return {
-    "cluster-recheck-interval": `${cloud.former["pacemaker.clusterRecheckSeconds"] ?? 60}s`,
+    "cluster-recheck-interval": "60s",
     "dc-deadtime": `${hasOneController(cloud) ? 1 : cloud.pacemaker.dcDeadtimeSeconds}s`,
     // On a busy host Pacemaker would start one thing at a time, and a failover is when a host is busy.
     "load-threshold": "400%",
@@ -432,15 +432,15 @@ function constraintsXml(target: Target): string {
 }
 
 /** The <rsc_defaults> section. */
-function defaultsXml({ former }: Cloud): string {
+function defaultsXml(): string {
   return section("rsc_defaults", [
     `  <meta_attributes id="openstack-ha-defaults">
 ${nvpairs(
   "openstack-ha-defaults",
   // Resources stay where they run: moving a VIP back would break long connections.
   {
-    "failure-timeout": `${former["pacemaker.failureTimeoutSeconds"] ?? 60}s`,
-    "migration-threshold": former["pacemaker.migrationThreshold"] ?? 3,
+    "failure-timeout": "60s",
+    "migration-threshold": 3,
     "resource-stickiness": "INFINITY",
   },
   "    ",

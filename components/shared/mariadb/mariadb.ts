@@ -226,16 +226,6 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
 }
 
 function membershipTimes(cloud: Cloud): Record<string, string> {
-  const evs = cloud.former["galera.evs"];
-  if (evs) {
-    return {
-      "evs.inactive_check_period": evs.inactiveCheckPeriod,
-      "evs.inactive_timeout": evs.inactiveTimeout,
-      "evs.install_timeout": evs.installTimeout,
-      "evs.keepalive_period": evs.keepalivePeriod,
-      "evs.suspect_timeout": evs.suspectTimeout,
-    };
-  }
   const seconds = timeoutsOf(cloud).galeraSeconds;
   // As patient as Corosync: a switch that fails over must not stop the database.
   const suspect = Math.max(seconds.suspect, cloud.corosync.token / 1000);

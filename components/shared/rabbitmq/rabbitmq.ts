@@ -164,7 +164,6 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
 /** rabbitmq.conf: the cluster forms from a fixed list, and heals itself after a split. */
 function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
   const members = hostsWith(cloud, "controller");
-  const diskLimit = cloud.former["rabbitmq.diskFreeLimitMiB"];
   const settings: Record<string, string> = {
     "cluster_formation.peer_discovery_backend": "classic_config",
     cluster_name: cloud.stack,
@@ -177,7 +176,7 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
     }),
     default_queue_type: "quorum",
     // With a limit, one full disk stops the messages of all controllers. Without, only that controller's RabbitMQ stops (rejoin.sh).
-    "disk_free_limit.absolute": diskLimit === undefined ? "0" : `${diskLimit}MiB`,
+    "disk_free_limit.absolute": "0",
     ...rabbitListeners(cloud, host),
     ...(cloud.monitoring.enabled && {
       "prometheus.tcp.ip": listenAddress(cloud, host),

@@ -5,7 +5,7 @@ import { DEBIANS_RELEASE } from "../../../components/config/release";
 import { RUNNER } from "../../../components/core/document";
 import { scriptPath } from "../../../components/util/paths";
 import { dropInPath } from "../../../components/util/render";
-import { development } from "../../unit/support/clouds";
+import { older } from "../../unit/support/clouds";
 import type { Image } from "../../unit/support/image";
 import { planOf } from "../../unit/support/plan";
 import { documentsOn, filesOn } from "../../unit/support/rendered";
@@ -31,7 +31,7 @@ export async function controllerWith(
   release: string,
   services: readonly string[],
 ): Promise<Controller> {
-  const plan = await planOf({ ...development.options, release });
+  const plan = await planOf({ ...older.options, release });
   const files = filesOn(plan, "ctl1");
   const unit = (name: string) =>
     (files.get(dropInPath(name)) ?? files.get(`/etc/systemd/system/${name}.service`))!.content;

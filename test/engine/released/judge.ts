@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isBundle } from "../../../components/core/bundle";
+import { isOlder } from "../../../components/migration/state";
 import { PACKAGE } from "../../../components/util/paths";
 import { unbundled } from "../../../plan/bundles";
 import { type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
@@ -76,11 +77,12 @@ export function changes({ steps }: Previewed): string[] {
     .sort();
 }
 
-/** @throws Error if the preview fails. */
+/** After `./cloud migrate`, for a state that needs it. @throws Error if the preview fails. */
 export async function preview(recording: Recording): Promise<Previewed> {
   const site = new Site(PACKAGE);
   try {
     await site.restore(recording);
+    if (isOlder(recording.state.deployment)) await site.migrate();
     const file = path.join(site.folder, "plan.json");
     const flags = ["--json", "--show-sames", "--save-plan", file, "--show-secrets"];
     const { steps } = parsePlan(await site.pulumi("preview", ...flags));

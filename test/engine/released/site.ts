@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { linkProject, ownEnvironment } from "../../../cli/project/room";
 import { NAMESPACE } from "../../../components/util/paths";
-import type { Outcome } from "../../../components/util/process";
+import { collect, type Outcome } from "../../../components/util/process";
 import { runPulumi } from "../../../components/core/pulumi";
 import { failure, type ResourceState } from "../../../plan/plan";
 import { pulumi as libvirtSdk } from "../../../sdks/libvirt/package.json";
@@ -89,6 +89,19 @@ export class Site {
     const file = path.join(this.folder, "state.json");
     fs.writeFileSync(file, JSON.stringify(state));
     await this.pulumi("stack", "import", "--file", file);
+  }
+
+  /** `./cloud` in the project. */
+  cloud(...args: readonly string[]): Promise<Outcome> {
+    const command = [path.join(this.checkout, "cli/openstack-ha.js"), ...args, "--stack", STACK];
+    return collect(process.execPath, command, { cwd: this.work, env: this.environment });
+  }
+
+  /** @throws Error if it fails. */
+  async migrate(): Promise<string> {
+    const { status, stderr, stdout } = await this.cloud("migrate", "--yes");
+    if (status !== 0) throw new Error(stderr);
+    return stdout;
   }
 
   run(...args: readonly string[]): Promise<Outcome> {

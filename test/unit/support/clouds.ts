@@ -17,11 +17,19 @@ export const development: SnapshotCloud = {
   options: readStackFile("Pulumi.five.yaml"),
 };
 
-/** Controllers and nothing else: an identity service. As it is committed. */
+const OLDER = { release: "2025.1", security: { tls: "off" } };
+
+/** The same lab with Debian's own daemons and without TLS, for the images that tests enter. */
+export const older: SnapshotCloud = {
+  ...development,
+  options: { ...development.options, ...OLDER },
+};
+
+/** Controllers and nothing else: an identity service. */
 export const alone: SnapshotCloud = {
   name: "controllers-alone",
   stack: "controllers",
-  options: readStackFile("Pulumi.controllers.yaml"),
+  options: { ...readStackFile("Pulumi.controllers.yaml"), ...OLDER },
 };
 
 /** Five controllers, hosts of every mixture of roles, and another value than the default for every option there is. */
@@ -29,6 +37,7 @@ export const five: SnapshotCloud = {
   name: "five-controllers",
   stack: "north-5",
   options: {
+    release: "2025.1",
     region: "Region.North_2",
     backend: "lab",
     timeFactor: 2,

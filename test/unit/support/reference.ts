@@ -4,7 +4,6 @@ import { secretsOf } from "../../../components/config/secret-names";
 import type { Rule } from "../../../components/core/rule";
 import { BUILT_IN } from "../../../components/services";
 import { table } from "../../../tools/architecture";
-import { FORMER } from "../../../components/config/former";
 
 /** Reference documents, which docs.test.ts writes and compares. */
 
@@ -33,7 +32,6 @@ export function optionsReference(
     }),
     `## Others\n\n${optionTable(others.map(([name, { description = "" }]) => [`\`${name}\``, description, effects.get(name) ?? ""]))}`,
     `## Names of secrets\n\nFor \`secretVersions\`, and the passwords also for \`secrets\`.\n\n${secretsTable()}`,
-    `## Deprecated options\n\nThese keep their effect, with a warning.\n\n${formerTable()}`,
   ].join("\n\n");
 }
 
@@ -46,15 +44,6 @@ function secretsTable(): string {
       fixed ? `${meaning}. Only a new seed rotates it` : meaning,
     ]);
   return table(["Name", "Kind", "For"], rows);
-}
-
-function formerTable(): string {
-  const rows = Object.entries(FORMER).map(([name, entry]) =>
-    "limit" in entry
-      ? [`\`${name}\` above ${entry.limit}`, `${entry.what}: ${entry.advice}`]
-      : [`\`${name}\``, entry.advice],
-  );
-  return table(["Option", "What to do"], rows);
 }
 
 /** If a change of each option restarts the same or nothing, a sentence says so instead of a column. */
