@@ -16,6 +16,7 @@ interface Patch {
 
 export const PATCHES: readonly Patch[] = [
   { name: "access_rules", units: ["apis"], onlyDebian: true },
+  { name: "cinder_clones", units: ["cinder-volume", "cinder-backends"] },
   { name: "cinder_initiator", units: ["cinder-backends", "cinder-lvm"], onlyDebian: true },
   { name: "cinder_messages", units: ["cinder-api"], onlyDebian: true },
   { name: "glance_owner", units: ["glance-api"] },

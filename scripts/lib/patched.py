@@ -118,6 +118,14 @@ RELIES_ON = {
     "access_rules": {
         "keystonemiddleware/auth_token/__init__.py": ["def _path_matches(request_path, path_pattern)", "_path_matches(request.path, path)"],
     },
+    "cinder_clones": {
+        "cinder/volume/drivers/rbd.py": [
+            "def _delete_volume(self, volume: Volume, client: RADOSClient)",
+            "def _find_clone_snap(rbd_image",
+            "def _get_clone_info(",
+            "self._delete_clone_parent_refs(client, parent, parent_snap)",
+        ],
+    },
     "cinder_initiator": {
         "cinder/volume/targets/lio.py": [
             "class LioAdm(",
