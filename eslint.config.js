@@ -18,7 +18,16 @@ const FLOORS = {
   components:
     "util config secrets core security release access hosts ha shared openstack operations engine guards " +
     "procedures migration services cloud extend index",
-  cli: "outcome terminal progress templates project operations commands program main",
+  cli: "outcome terminal progress templates project operations import kolla describe-site commands program main",
+};
+
+/** These floors are tools of their own. Outside their folders, they import only what begins like this. */
+const TOOLS = {
+  "cli/import":
+    "cli/operations/blocks/ cli/terminal components/access/ components/config components/core/time " +
+    "components/shared/ceph-client/cluster components/util/",
+  "cli/kolla":
+    "cli/operations/discover/ cli/project/marks components/config components/services components/util/",
 };
 
 /** The folder of `FLOORS` that a file is in, and its floor there. */
@@ -34,7 +43,13 @@ const floors = {
     const order = FLOORS[house].split(" ");
     const check = ({ source }) => {
       if (typeof source?.value !== "string" || !source.value.startsWith(".")) return;
-      const other = placeOf(path.resolve(path.dirname(context.filename), source.value));
+      const file = path.resolve(path.dirname(context.filename), source.value);
+      const [other, name] = [placeOf(file), path.relative(__dirname, file)];
+      const tool = `${house}/${own}`;
+      if (TOOLS[tool] && ![tool, ...TOOLS[tool].split(" ")].some((each) => name.startsWith(each))) {
+        const message = `${tool} imports ${name}, which is not on its list. Fix: pass it in`;
+        context.report({ node: source, message });
+      }
       if (other.house !== house || order.indexOf(other.floor) <= order.indexOf(own)) return;
       const message = `${own} imports ${other.floor}, which is above it. Fix: pass it in, or move it down`;
       context.report({ node: source, message });

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { cephOf, copyToCeph, openImage } from "../cli/operations/import/target/ceph";
+import { cephOf, copyToCeph, openImage } from "../cli/import/target/ceph";
 import { converted, rawDisk } from "../test/import/support/world";
 import { openHealthyLab } from "../test/support/lab";
 

@@ -10,7 +10,7 @@ import { shortStack } from "../project/name";
 import { namesOf } from "../project/stack-file";
 import { withLayout } from "../project/stack-write";
 import { createSeed } from "../project/state";
-import { describeSite, type Sources } from "../operations/discover";
+import { describeSite, type Sources } from "../describe-site";
 import { readText } from "../../components/config/text-file";
 import { writeWhole } from "../../components/util/files";
 

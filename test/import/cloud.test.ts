@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { runExport } from "../../cli/operations/import/export";
-import { readPlan } from "../../cli/operations/import/plan";
+import { runExport } from "../../cli/import/export";
+import { readPlan } from "../../cli/import/plan";
 import type { Json } from "../../components/access/openstack";
 import { PASSWORD } from "./support/cloud/keystone";
 import { rootFile } from "./support/cloud/nova";

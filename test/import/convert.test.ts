@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import * as yaml from "yaml";
-import { tryConverters } from "../../cli/operations/import/convert";
+import { tryConverters } from "../../cli/import/convert";
 import { scriptPath } from "../../components/util/paths";
 import { rawDisk, scratch, World } from "./support/world";
 

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import test from "ava";
-import { type From, type Plan, readPlan, writePlan } from "../../cli/operations/import/plan";
+import { type From, type Plan, readPlan, writePlan } from "../../cli/import/plan";
 import { converted, MIB, rawDisk, scratch, World } from "./support/world";
 
 // Disk files become volumes and a server.

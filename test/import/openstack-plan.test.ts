@@ -1,5 +1,5 @@
 import test from "ava";
-import type { Plan, Server } from "../../cli/operations/import/plan";
+import type { Plan, Server } from "../../cli/import/plan";
 import type { Json } from "../../components/access/openstack";
 import type { Row } from "./support/cloud/core";
 import { stop } from "./support/cloud/nova";

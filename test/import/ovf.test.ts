@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { describe } from "../../cli/operations/import/sources";
-import { systemOf } from "../../cli/operations/import/sources/rules/systems";
+import { describe } from "../../cli/import/sources";
+import { systemOf } from "../../cli/import/sources/rules/systems";
 import { emptyDisk, type Planned, planned, said } from "./support/planned";
 import { scratch } from "./support/world";
 

@@ -4,8 +4,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { gzipSync } from "node:zlib";
 import test from "ava";
-import { readPlan } from "../../cli/operations/import/plan";
-import { describe } from "../../cli/operations/import/sources";
+import { readPlan } from "../../cli/import/plan";
+import { describe } from "../../cli/import/sources";
 import { converted, qemuImg, rawDisk, scratch, World } from "./support/world";
 import { temporaryFolder } from "../unit/support/runner";
 

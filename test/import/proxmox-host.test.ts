@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import type { Plan } from "../../cli/operations/import/plan";
-import { parseProxmox } from "../../cli/operations/import/sources/proxmox-host/ssh";
-import { rbdImageOf } from "../../cli/operations/import/sources/proxmox-host/storage";
+import type { Plan } from "../../cli/import/plan";
+import { parseProxmox } from "../../cli/import/sources/proxmox-host/ssh";
+import { rbdImageOf } from "../../cli/import/sources/proxmox-host/storage";
 import { Proxmox } from "./support/proxmox";
 import { converted, MIB, qemuImg, rawDisk, World } from "./support/world";
 

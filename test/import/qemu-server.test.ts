@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { describe } from "../../cli/operations/import/sources";
+import { describe } from "../../cli/import/sources";
 import { emptyDisk, type Planned, planned, said } from "./support/planned";
 import { scratch } from "./support/world";
 

@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import type { Plan, Server } from "../../cli/operations/import/plan";
-import { userDataOf } from "../../cli/operations/import/target/user-data";
+import type { Plan, Server } from "../../cli/import/plan";
+import { userDataOf } from "../../cli/import/target/user-data";
 import type { Json } from "../../components/access/openstack";
 import { BOOTED, type Moment } from "./support/cloud/hypervisor";
 import { type Cloud, MIB, rawDisk, scratch, World } from "./support/world";

@@ -1,5 +1,5 @@
 import test from "ava";
-import { machineOf, type Vm } from "../../cli/operations/import/sources/vmware/vm";
+import { machineOf, type Vm } from "../../cli/import/sources/vmware/vm";
 
 // What vSphere's simulator can't describe.
 

@@ -4,9 +4,9 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { createInterface } from "node:readline";
 import test, { type ExecutionContext } from "ava";
-import { Downloads } from "../../cli/operations/import/download";
-import type { Plan } from "../../cli/operations/import/plan";
-import { vSphereRemote } from "../../cli/operations/import/sources/vsphere";
+import { Downloads } from "../../cli/import/download";
+import type { Plan } from "../../cli/import/plan";
+import { vSphereRemote } from "../../cli/import/sources/vsphere";
 import { MIB, rawDisk, World } from "./support/world";
 
 // vSphere, against govmomi's simulator with a real disk in its datastore.

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import test, { type ExecutionContext } from "ava";
-import { checkUnused } from "../../cli/operations/import/disk";
+import { checkUnused } from "../../cli/import/disk";
 import { rawDisk, scratch } from "./support/world";
 
 // A disk on this machine isn't copied while something can write to it.

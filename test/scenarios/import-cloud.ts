@@ -1,6 +1,6 @@
 import * as path from "node:path";
 import test from "ava";
-import { imagesOf, MARK, volumesOf } from "../../cli/operations/import/api";
+import { imagesOf, MARK, volumesOf } from "../../cli/import/api";
 import { cloudFolder } from "../../components/util/paths";
 import { readNote, writeNote } from "../sites/support/site";
 import { removeProject } from "../support/import";

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as path from "node:path";
-import { neutron } from "../../cli/operations/import/api";
+import { neutron } from "../../cli/import/api";
 import type { Json, OpenStack, Thing } from "../../components/access/openstack";
 import { ROOT } from "../../components/util/paths";
 

@@ -30,6 +30,9 @@ test("ESLint keeps the floors of cli, and what changes a host out of the guards 
     "project imports operations, which is above it",
   ]);
   t.deepEqual(await findings("../cli/commands/a.ts", 'import "../../components/cloud";'), []);
+  t.deepEqual(await findings("../cli/import/a.ts", 'import "../project/state";'), [
+    "cli/import imports cli/project/state, which is not on its list",
+  ]);
   const changes = 'import { applyOnHost } from "../access/ssh";';
   t.regex((await findings("guards/a.ts", changes)).join(), /Guards only look and refuse/);
   t.deepEqual(await findings("procedures/a.ts", changes), []);

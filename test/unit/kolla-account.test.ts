@@ -1,7 +1,7 @@
 import test from "ava";
-import { describeSite } from "../../cli/operations/discover";
-import { parseIni } from "../../cli/operations/discover/kolla/ini";
-import { readFiles } from "../../cli/operations/discover/kolla/site";
+import { describeSite } from "../../cli/describe-site";
+import { parseIni } from "../../cli/kolla/ini";
+import { readFiles } from "../../cli/kolla/site";
 import type { Machine } from "../../cli/operations/discover/machine";
 import { HOST_KEY } from "../fixtures/config/fixtures";
 import { described } from "./support/kolla-account";

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { rendered } from "../../cli/operations/discover/kolla/template";
+import { rendered } from "../../cli/kolla/template";
 import {
   CEPH_CONF,
   converted,
@@ -12,7 +12,7 @@ import {
   WITH_CEPH,
   writeSite,
 } from "./support/kolla";
-import { checkRanges } from "../../cli/operations/discover/kolla/limits";
+import { checkRanges } from "../../cli/kolla/limits";
 
 // `init --from-kolla`, with the real ansible-inventory: the one on PATH, or else the one that it installs.
 

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import type { ExecutionContext } from "ava";
 import { stringify } from "yaml";
-import type { Plan } from "../../../cli/operations/import/plan";
+import type { Plan } from "../../../cli/import/plan";
 import type { Json } from "../../../components/access/openstack";
 import type { Row } from "./cloud/core";
 import { PASSWORD } from "./cloud/keystone";

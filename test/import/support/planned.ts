@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { readPlan, type Server, writePlan } from "../../../cli/operations/import/plan";
-import { describe } from "../../../cli/operations/import/sources";
+import { readPlan, type Server, writePlan } from "../../../cli/import/plan";
+import { describe } from "../../../cli/import/sources";
 
 export interface Planned extends Server {
   /** Without the server's name. */

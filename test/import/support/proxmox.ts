@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
-import type { Plan } from "../../../cli/operations/import/plan";
+import type { Plan } from "../../../cli/import/plan";
 import { sshd } from "../../ssh/support/sshd";
 import { scratch, type World } from "./world";
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
 import type { ExecutionContext } from "ava";
-import { output } from "../../../cli/operations/import/tools";
+import { output } from "../../../cli/import/tools";
 import { scratch } from "./world";
 
 async function freePort(): Promise<number> {

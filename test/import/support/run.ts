@@ -1,6 +1,6 @@
-import { readPlan } from "../../../cli/operations/import/plan";
-import { runImport } from "../../../cli/operations/import/run";
-import type { Ceph } from "../../../cli/operations/import/target/ceph";
+import { readPlan } from "../../../cli/import/plan";
+import { runImport } from "../../../cli/import/run";
+import type { Ceph } from "../../../cli/import/target/ceph";
 import { OpenStack } from "../../../components/access/openstack";
 import { PASSWORD } from "./cloud/keystone";
 

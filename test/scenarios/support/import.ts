@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
-import { neutron } from "../../../cli/operations/import/api";
-import { type Plan, readPlan, writePlan } from "../../../cli/operations/import/plan";
-import { joinProject } from "../../../cli/operations/import/target/projects";
+import { neutron } from "../../../cli/import/api";
+import { type Plan, readPlan, writePlan } from "../../../cli/import/plan";
+import { joinProject } from "../../../cli/import/target/projects";
 import { Guests } from "../../../components/access/guests";
 import type { Json, OpenStack, Thing } from "../../../components/access/openstack";
 import { cloudFolder } from "../../../components/util/paths";

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { ExecutionContext } from "ava";
-import { readFiles } from "../../../cli/operations/discover/kolla/site";
+import { readFiles } from "../../../cli/kolla/site";
 import { openMarks } from "../../../cli/project/marks";
 import type { Cloud } from "../../../components/config";
 import {

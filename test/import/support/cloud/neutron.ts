@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { isIn } from "../../../../cli/operations/import/target/addresses";
+import { isIn } from "../../../../cli/import/target/addresses";
 import type { Json } from "../../../../components/access/openstack";
 import { type Core, must, only, type Row } from "./core";
 import { view } from "./views";
