@@ -970,9 +970,9 @@ test.serial(
           );
         for (const entry of BUILT_IN.services) {
           const on = servicesIn(cloud).includes(entry) ? hostsRunning(cloud, entry).length : 0;
-          for (const stage of ["install", "configure", "start"]) {
+          for (const stage of ["install", "configure", "start"] as const) {
             const count = of(entry.name, stage).length;
-            const without = stage === "start" && ["base", "ceph-client"].includes(entry.name);
+            const without = stage !== "install" && !entry.stages[stage];
             assert(
               count === (without ? 0 : on),
               `${entry.name}-${stage} is on ${on} hosts, and not on ${count}`,
@@ -1002,9 +1002,9 @@ test.serial(
           ["neutron", "/etc/neutron/plugins/ml2/ml2_conf.ini"],
           ["nova-compute", "/etc/ssh/ssh_known_hosts"],
         ] as const) {
-          // Each HAProxy has to know which of the peers it is.
+          // Each HAProxy has to know which of the peers it is, and each controller reaches its own daemons on loopback.
           const contents = of(service, "configure").map(({ document }) =>
-            document.files![file]!.content.replace(/localpeer .*|^peers [^]*?table /gm, ""),
+            document.files![file]!.content.replace(/localpeer .*|^peers [^]*?table |^memcache.*|(?<=^ +server \S+) .*/gm, ""),
           );
           assert(new Set(contents).size <= 1, `${file} is the same everywhere`);
         }
