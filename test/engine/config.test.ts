@@ -15,7 +15,7 @@ const TYPED = edited(
   ...Object.values(SAME).flat(),
   ["openstack-ha:region: RegionOne", "region: Paris\n  floor: 021"],
   ["name: ctl1", "name: ctl1.dc.example.org"],
-  added("nova: {debug: on}"),
+  added("secretVersions: {ceph-mon: 2}"),
   added("config: {nova.conf: {z: {a: yes, b: 1.0}, a: {c: True}}}"),
 );
 
@@ -90,7 +90,7 @@ test.serial("both resolve the same cloud, also after Pulumi has rewritten the fi
   t.like(cloud, { region: "Paris", pacemaker: { monitorSeconds: 7 } });
   t.is(JSON.stringify(await site.checked()), JSON.stringify(cloud));
   t.deepEqual(secrets, { seed: SEED, secrets: { "bmc-ctl1": "012345670123" } });
-  t.is(stdout.match(/nova\.debug: this option still works/g)?.length, 1);
+  t.is(stdout.match(/secretVersions\.ceph-mon: a running cloud/g)?.length, 1);
 
   const moved = { ...cloud, region: "Lyon" };
   t.deepEqual((await site.preview("--config", "region=Lyon")).cloud, moved);
