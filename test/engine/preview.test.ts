@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { NEWEST_RELEASE } from "../../components/config/release";
 import { plainSecrets } from "../../components/secrets";
 import { unbundled } from "../../plan/bundles";
 import { nameOf, type Plan } from "../../plan/plan";
@@ -11,7 +12,12 @@ import { Project, REPOSITORY, tellTales, type Outcome } from "./support/engine";
 // empty state. No host is there, and none is asked for.
 
 const STACK = "dev";
-const options = readStackFile("Pulumi.five.yaml");
+// What `./cloud up` writes into the file of a new cloud.
+const options = {
+  ...readStackFile("Pulumi.five.yaml"),
+  release: NEWEST_RELEASE,
+  security: { tls: "required" },
+};
 const secrets = plainSecrets(parsedCloud(options, STACK), SEED);
 
 let project: Project;
