@@ -4,8 +4,8 @@ import type { GROUPS } from "./outcome";
 import type * as environment from "./project/environment";
 import type * as inCode from "./project/in-code";
 import type * as name from "./project/name";
+import type * as open from "./project/open";
 import type * as recovery from "./project/recovery";
-import type * as stackFile from "./project/stack-file";
 
 /**
  * All commands, for `./cloud --help` and docs/commands.md. This file loads nothing heavy: what a command does is in a file of its
@@ -32,7 +32,7 @@ const WRITING = /^(up|destroy|update|restore|certificate renew|host (?!reboot|ne
 
 /** What a file of a command exports. It may return an exit code. */
 type Run = (
-  stack: string,
+  stack: open.Stack,
   options: Readonly<Record<string, unknown>>,
   ...args: readonly unknown[]
 ) => unknown;
@@ -72,14 +72,14 @@ function command(usage: string, summary: string, parent = program): Command {
         await (load("./project/in-code") as typeof inCode).readArguments(stack);
       // Most of `config` works without Pulumi.
       if (file !== "config" && !(await enter(stack, file))) return;
-      const { openStackFile } = load("./project/stack-file") as typeof stackFile;
-      if (!WITHOUT_SEED.includes(file) && !openStackFile(stack).options.seed) {
+      const opened = new (load("./project/open") as typeof open).Stack(stack);
+      if (!WITHOUT_SEED.includes(file) && !opened.file().options.seed) {
         const { recoverLostSeed } = load("./project/recovery") as typeof recovery;
         await recoverLostSeed(stack, WRITING.test([file, ...verb].join(" ")) && !options.compare);
       }
       const { run } = load(`./commands/${file}`) as { readonly run: Run };
       const args = [...verb, ...(made.processedArgs as unknown[])];
-      process.exitCode = Number((await run(stack, options, ...args)) ?? 0);
+      process.exitCode = Number((await run(opened, options, ...args)) ?? 0);
     });
 }
 
@@ -284,7 +284,7 @@ const FROM = [
 ] as const;
 command("migrate", "bring a stack file and a state from before version 0.5.0 to today's form")
   .option("--check", "only show what would change, and exit with 1 if anything would")
-  .option("-y, --yes", "don't ask");
+  .option(...YES);
 command("backup", "back up the control plane and the stack's state now")
   .addOption(
     new Option("--check", "restore the newest backup into a throw-away server instead").conflicts([

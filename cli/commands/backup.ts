@@ -7,8 +7,7 @@ import { backUpState } from "../../components/procedures/state-backup";
 import { CONTROL_PLANE, STATE } from "../../components/operations/backup/repository";
 import { plainPublicKey, plainSecret } from "../../components/secrets";
 import { runJob } from "../operations/backup-job";
-import { stackCloud } from "../project/stack";
-import { checkedSecrets, ensureSeed, findState, stackSecrets, viewState } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
 
 interface Options {
@@ -20,15 +19,15 @@ interface Options {
 }
 
 export async function run(
-  stack: string,
+  stack: Stack,
   { check, from, list, password, publicKey }: Options,
 ): Promise<void> {
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   announce(cloud);
   if (password || publicKey) {
-    const state = viewState(stack);
-    ensureSeed(stack, state);
-    const secrets = checkedSecrets(stack, state);
+    const state = stack.viewState();
+    stack.ensureSeed(state);
+    const secrets = stack.checkedSecrets(state);
     console.log(
       password
         ? plainSecret(cloud, secrets, "backup")
@@ -37,11 +36,11 @@ export async function run(
     return;
   }
   needBackups(cloud);
-  if (list) return printList(new Repository(cloud, stackSecrets(stack), from));
-  needHostFiles(stack);
+  if (list) return printList(new Repository(cloud, stack.secrets(), from));
+  needHostFiles(stack.name);
   await runJob(cloud, check ? "check" : "backup");
   // An empty one must not become the newest.
-  const hasState = !check && knownHosts(findState(stack)?.resources ?? []).length > 0;
+  const hasState = !check && knownHosts(stack.findState()?.resources ?? []).length > 0;
   if (hasState) await backUpState(cloud);
   console.log(
     check

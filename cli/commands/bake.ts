@@ -1,12 +1,12 @@
 import { imageSpecs } from "../../components/hosts/lab-image";
 import { Secrets } from "../../components/secrets";
 import { execute } from "../../components/util/process";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { scriptPath } from "../../components/util/paths";
 
 /** Tests that ask the daemons' own parsers need the images, and no lab. */
-export async function run(stack: string): Promise<number> {
-  const cloud = stackCloud(stack);
+export async function run(stack: Stack): Promise<number> {
+  const cloud = stack.cloud();
   // Names and versions of secrets, never a value.
   const secrets = new Secrets(cloud, { seed: undefined, overrides: {} });
   for (const [name, environment] of imageSpecs(cloud, secrets)) {

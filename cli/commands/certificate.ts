@@ -11,12 +11,9 @@ import { orderCertificate } from "../operations/acme";
 import { LAST_MONTH } from "../../components/config/security";
 import { isDue } from "../operations/renewal";
 import { forThisStack } from "../outcome";
-import { cloudBeforeTls, stackCloud, stackSource } from "../project/stack";
+import type { Stack } from "../project/open";
 import { certificateKey, plainAuthorities } from "../../components/guards/certificate";
-import { openStack } from "../project/engine";
 import { ROOT } from "../../components/util/paths";
-import { writeOption } from "../project/stack-edit";
-import { checkedSecrets, ensureSeed } from "../project/state";
 import { discard, privateFolder, writeWhole } from "../../components/util/files";
 
 /** Days that a self-signed certificate is valid: the most that browsers accept from a private CA. */
@@ -30,7 +27,7 @@ interface Options {
 
 /** For the stack's own key, which is derived from its seed or is the secret tlsPrivateKey. */
 export async function run(
-  stack: string,
+  stack: Stack,
   { csr, force = false, name: names }: Options,
   verb: "authority" | "renew" | "request" | "self-sign",
   file = "",
@@ -40,11 +37,11 @@ export async function run(
       `expected a file in the project's folder, where tls.certificate can name it, got ${file}`,
     );
   }
-  const state = await openStack(stack);
-  ensureSeed(stack, state);
-  const secrets = checkedSecrets(stack, state);
-  if (verb === "renew") return renew(stackCloud(stack), secrets, force);
-  const { cloud, name } = cloudBeforeTls(stack);
+  const state = await stack.lastUpdate();
+  stack.ensureSeed(state);
+  const secrets = stack.checkedSecrets(state);
+  if (verb === "renew") return renew(stack, secrets, force);
+  const { cloud, name } = stack.cloudBeforeTls();
   if (verb === "authority") {
     process.stdout.write(
       csr ? authorityRequest(cloud, secrets) : plainAuthorities(cloud, secrets, "controllers"),
@@ -67,7 +64,7 @@ export async function run(
   writeWhole(target, certificate);
   console.log(`wrote ${file}. To use it:`);
   for (const option of ["certificate", "authority"])
-    console.log(forThisStack(`  ./cloud config set tls.${option} ${file} -s ${stack}`));
+    console.log(forThisStack(`  ./cloud config set tls.${option} ${file} -s ${stack.name}`));
 }
 
 function authorityRequest(cloud: Cloud, secrets: StackSecrets): string {
@@ -86,11 +83,12 @@ const endsSoon = ({ validFrom, validTo }: X509Certificate): boolean =>
   isDue(new Date(validTo), new Date(validFrom));
 
 /** Changes the stack's files, and no host. */
-async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promise<void> {
-  const { security, stack, tls } = cloud;
+async function renew(stack: Stack, secrets: StackSecrets, force: boolean): Promise<void> {
+  const cloud = stack.cloud();
+  const { security, tls } = cloud;
   const done: string[] = [];
   if (offersTls(cloud) && security.certificatesUntil !== LAST_MONTH) {
-    writeOption(stack, ["security", "certificatesUntil"], LAST_MONTH);
+    stack.writeOption(["security", "certificatesUntil"], LAST_MONTH);
     done.push(`The hosts' certificates last until ${LAST_MONTH}.`);
   }
   if (tls?.acme) {
@@ -103,7 +101,7 @@ async function renew(cloud: Cloud, secrets: StackSecrets, force: boolean): Promi
         ["req", "-new", "-subj", `/CN=${tls.name}`, "-addext", `subjectAltName=DNS:${tls.name}`],
         key,
       );
-      const files = stackSource(stack).raw.tls as { certificate: string };
+      const files = stack.source().raw.tls as { certificate: string };
       const chain = await orderCertificate(cloud, secrets, request);
       writeWhole(path.join(ROOT, files.certificate), chain);
       done.push(`Wrote ${files.certificate}.`);

@@ -6,10 +6,10 @@ import { checkedFiles, verdictOf } from "../operations/config/check";
 import { optionPath } from "../operations/config/option-path";
 import { FOUND_PROBLEM } from "../outcome";
 import { enter } from "../project/environment";
+import type { Stack } from "../project/open";
 import { recoverLostSeed } from "../project/recovery";
 import { keyFor, throughCopy } from "../project/stack-write";
-import { ensureStack, viewState } from "../project/state";
-import { openStackFile } from "../project/stack-file";
+import { ensureStack } from "../project/state";
 import { pulumi, showPulumi } from "../../components/core/pulumi";
 import { askValue } from "../operations/config/value";
 
@@ -22,7 +22,7 @@ type Verb = "check" | "get" | "set" | "unset";
 
 /** Sets Pulumi up only for what needs it: `get`, secrets, and keys of other namespaces. */
 export async function run(
-  stack: string,
+  stack: Stack,
   options: Options,
   verb: Verb,
   name?: string,
@@ -32,12 +32,12 @@ export async function run(
   const option = name === undefined ? undefined : optionPath(stack, name);
   const block = String(option?.[0]);
   const needsPulumi = !option || verb === "get" || (verb === "set" && isSecretOption(block));
-  if (needsPulumi && !(await enter(stack, "config"))) return Number(process.exitCode);
+  if (needsPulumi && !(await enter(stack.name, "config"))) return Number(process.exitCode);
   // `get` shows the file as it is, and a seed that is set needs no other.
-  if (needsPulumi && verb !== "get" && block !== "seed") await recoverLostSeed(stack, true);
+  if (needsPulumi && verb !== "get" && block !== "seed") await recoverLostSeed(stack.name, true);
   if (verb === "get") {
     const key = option
-      ? keyFor(openStackFile(stack), block) + formatPath(option).slice(block.length)
+      ? keyFor(stack.file(), block) + formatPath(option).slice(block.length)
       : name;
     return get(stack, options, key);
   }
@@ -49,7 +49,7 @@ export async function run(
   return 0;
 }
 
-function check(stack: string, { json }: Options): number {
+function check(stack: Stack, { json }: Options): number {
   const result = checkedFiles(stack);
   if (result instanceof ConfigError) {
     if (json)
@@ -76,22 +76,22 @@ function check(stack: string, { json }: Options): number {
   return errors.length > 0 ? FOUND_PROBLEM : 0;
 }
 
-function get(stack: string, { json }: Options, key?: string): Promise<number> {
+function get(stack: Stack, { json }: Options, key?: string): Promise<number> {
   // The first command on a new stack can be this one.
-  viewState(stack);
-  const flags = ["--stack", stack, ...(json ? ["--json"] : [])];
+  stack.viewState();
+  const flags = ["--stack", stack.name, ...(json ? ["--json"] : [])];
   return showPulumi(
     key === undefined ? ["config", ...flags] : ["config", "get", ...flags, "--path", "--", key],
   );
 }
 
 /** A key of another namespace, such as that of the site's program. Without a value, it is removed. */
-function changeOther(stack: string, { secret }: Options, key: string, value?: string): void {
-  ensureStack(stack);
-  const flags = ["--stack", stack, ...(secret ? ["--secret"] : [])];
+function changeOther(stack: Stack, { secret }: Options, key: string, value?: string): void {
+  ensureStack(stack.name);
+  const flags = ["--stack", stack.name, ...(secret ? ["--secret"] : [])];
   // Pulumi takes whole numbers for numbers, and decimals for text.
   if (!secret && /^-?\d+\.\d+$/.test(value ?? "")) flags.push("--type", "float");
   const args = ["config", value === undefined ? "rm" : "set", ...flags, "--path", "--", key];
   const input = value === undefined ? "" : `${value}\n`;
-  throughCopy(stack, (place) => void pulumi(args, input, place), "all");
+  throughCopy(stack.name, (place) => void pulumi(args, input, place), "all");
 }

@@ -1,10 +1,9 @@
 import { writeCredentials } from "../../components/access/credentials";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
-import { stackOutputs } from "../project/state";
 
-export function run(stack: string): void {
-  const cloud = stackCloud(stack);
+export function run(stack: Stack): void {
+  const cloud = stack.cloud();
   announce(cloud);
-  console.log(writeCredentials(cloud, stackOutputs(stack)));
+  console.log(writeCredentials(cloud, stack.outputs()));
 }

@@ -1,18 +1,17 @@
 import * as os from "node:os";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { hasCompute } from "../../components/core/catalogue";
 import { dashboardUrl } from "../../components/core/url";
 import { announce } from "../terminal";
-import { stackOutputs } from "../project/state";
 
-export function run(stack: string): void {
-  const cloud = stackCloud(stack);
+export function run(stack: Stack): void {
+  const cloud = stack.cloud();
   announce(cloud);
   if (!hasCompute(cloud)) throw new Error("a cloud of controllers alone has no dashboard");
   const url = dashboardUrl(cloud);
   console.log(`address   ${url}
 user      admin
-password  ${stackOutputs(stack).adminPassword}
+password  ${stack.outputs().adminPassword}
 
 If your browser is on another machine, it reaches the address through this one:
   ssh -N -D 1080 ${os.userInfo().username}@${os.hostname()}

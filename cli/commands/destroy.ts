@@ -1,10 +1,11 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { Cloud } from "../../components/config";
+import type { Stack } from "../project/open";
 import { stackFile } from "../project/stack-file";
 import { announce, ask } from "../terminal";
 import { COULD_NOT_RUN } from "../outcome";
-import { openStack, operate, forgetPending } from "../project/engine";
+import { operate, forgetPending } from "../project/engine";
 import { collect, execute } from "../../components/util/process";
 import { Progress } from "../progress";
 import { cloudFolder, scriptPath } from "../../components/util/paths";
@@ -21,11 +22,12 @@ const EFFECTS = {
 };
 
 export async function run(
-  name: string,
+  stack: Stack,
   { yes = false }: { readonly yes?: boolean },
   flags: readonly string[] = [],
 ): Promise<number> {
-  const { known, pending, resources } = await openStack(name);
+  const { name } = stack;
+  const { known, pending, resources } = await stack.lastUpdate();
   // The state decides: with a lost line, real servers would count as a lab, which asks no question.
   const backend =
     deployedBackend(resources) ??
@@ -78,7 +80,7 @@ export async function run(
     await destroy([], { PULUMI_SKIP_CHECKPOINTS: "true" });
   }
   // A flag such as --target leaves the rest.
-  if (flags.length > 0 && (await openStack(name)).resources.length > 0) return 0;
+  if (flags.length > 0 && (await stack.lastUpdate()).resources.length > 0) return 0;
   if (pending.length > 0) forgetPending(name);
   if (hasLab() && (await execute(scriptPath("lab/lab"), ["destroy", name])) !== 0)
     return COULD_NOT_RUN;

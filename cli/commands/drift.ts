@@ -8,11 +8,10 @@ import { type HostScan, scanHosts } from "../operations/drift/scan";
 import { plannedSteps } from "../operations/drift/steps";
 import { checkOnHost, HostError, needHostFiles } from "../../components/access/ssh";
 import type { ResourceState } from "../../plan/plan";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { plural } from "../../components/util/text";
 import { stretched } from "../../components/core/time";
 import { confirm } from "../terminal";
-import { stackState } from "../project/state";
 
 /** Seconds that a host has for all of its steps. */
 const HOST_SECONDS = 300;
@@ -29,20 +28,20 @@ interface Options {
 
 /** Returns 0 if all is as it was applied, 1 if something is not, 2 if something could not be asked; after a repair, as it is then. */
 export async function run(
-  stack: string,
+  stack: Stack,
   { cloud, json, repair, yes }: Options,
   names: readonly string[],
 ): Promise<number> {
   if (names.length > 0 && !repair) throw new Error(`${names.join(" ")}: names are for --repair`);
-  needHostFiles(stack);
-  const state = stackState(stack);
+  needHostFiles(stack.name);
+  const state = stack.applied();
   const scan = await scanCloud(stack, cloud, state);
   const plan = repair && repairPlan(state, plannedSteps(state), findings(scan), names);
   if (!plan || plan.steps.length + plan.resources.length === 0) return show(scan, json);
-  await previewPlan(stack, state, plan);
+  await previewPlan(stack.name, state, plan);
   console.error(`${toText(scan)}\n\n${planText(plan)}`);
   if (!yes && !(await confirm("Repair?"))) return exitCode(scan);
-  await applyPlan(stackCloud(stack), plan);
+  await applyPlan(stack.cloud(), plan);
   return show(await settledScan(stack, cloud), json);
 }
 
@@ -53,29 +52,29 @@ function show(scan: Scan, json = false): number {
 
 /** Hosts and API at the same time. */
 async function scanCloud(
-  stack: string,
+  stack: Stack,
   cloud: boolean,
   state: readonly ResourceState[],
 ): Promise<Scan> {
   const started = Date.now();
   const resources = cloud ? resourcesOf(state) : [];
-  const known = new Map(stackCloud(stack).hosts.map((host) => [host.name, host]));
+  const known = new Map(stack.cloud().hosts.map((host) => [host.name, host]));
   const [scanned, api] = await Promise.all([
     scanHosts(
       plannedSteps(state),
       async (name, documents) => {
         const host = known.get(name);
         if (!host) throw new HostError(`${name} is not in the configuration any more`, null);
-        return await checkOnHost(stack, host, documents, HOST_SECONDS);
+        return await checkOnHost(stack.name, host, documents, HOST_SECONDS);
       },
       progress,
     ),
-    resources.length ? scanApi(stack, resources) : undefined,
+    resources.length ? scanApi(stack.name, resources) : undefined,
   ]);
   if (api) progress(api);
-  const hosts = await withNetworks(stackCloud(stack), scanned);
+  const hosts = await withNetworks(stack.cloud(), scanned);
   const seconds = (Date.now() - started) / 1000;
-  return { stack, hosts, seconds, ...(api ? { cloud: api } : {}) };
+  return { stack: stack.name, hosts, seconds, ...(api ? { cloud: api } : {}) };
 }
 
 function progress({ host, steps, findings: found, error, seconds }: HostScan): void {
@@ -84,10 +83,10 @@ function progress({ host, steps, findings: found, error, seconds }: HostScan): v
 }
 
 /** Gives services that were just restarted time to become healthy. */
-async function settledScan(stack: string, cloud: boolean): Promise<Scan> {
+async function settledScan(stack: Stack, cloud: boolean): Promise<Scan> {
   const end = Date.now() + stretched(SETTLE_SECONDS) * 1000;
   for (;;) {
-    const scan = await scanCloud(stack, cloud, stackState(stack));
+    const scan = await scanCloud(stack, cloud, stack.applied());
     if (exitCode(scan) === NONE || isSettled(findings(scan)) || Date.now() > end) return scan;
     await setTimeout(REPEAT_SECONDS * 1000);
   }

@@ -10,8 +10,7 @@ import { plural } from "../../components/util/text";
 import { type Drill, PARTS, type Trial } from "../operations/drill/parts";
 import { isGood, type Result, resultPage } from "../operations/drill/result";
 import { FOUND_PROBLEM } from "../outcome";
-import { stackCloud } from "../project/stack";
-import { stackOutputs } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce, ask, confirm } from "../terminal";
 
 interface Options {
@@ -21,7 +20,7 @@ interface Options {
 }
 
 export async function run(
-  stack: string,
+  stack: Stack,
   options: Options,
   words: readonly string[],
 ): Promise<number> {
@@ -29,10 +28,10 @@ export async function run(
   const parts = Object.keys(PARTS);
   const other = named.find((each) => !parts.includes(each));
   if (other) throw new Error(`a drill has no part ${other}. Fix: choose from ${parts.join(", ")}`);
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   announce(cloud);
-  needHostFiles(stack);
-  const outputs = stackOutputs(stack);
+  needHostFiles(stack.name);
+  const outputs = stack.outputs();
   const drill = {
     cloud,
     login: () => OpenStack.admin(outputs),
@@ -47,7 +46,7 @@ export async function run(
   if (trials.some(cutsPower) && !(await mayCutPower(cloud, drill, options))) return FOUND_PROBLEM;
 
   const began = new Date();
-  const file = options.output ?? `drill-${stack}-${began.toISOString().slice(0, 10)}.md`;
+  const file = options.output ?? `drill-${stack.name}-${began.toISOString().slice(0, 10)}.md`;
   const results = trials.map(({ title }): Result => ({ title, outcome: "not run", detail: "" }));
   // After each trial, so that an interrupted drill leaves what it has found.
   const write = (): void => {

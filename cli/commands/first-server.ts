@@ -1,14 +1,13 @@
 import { OpenStack } from "../../components/access/openstack";
 import { firstServers } from "../../components/procedures/first-server";
 import { Problem } from "../outcome";
-import { stackCloud } from "../project/stack";
-import { stackOutputs } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
 
-export async function run(stack: string): Promise<void> {
-  const cloud = stackCloud(stack);
+export async function run(stack: Stack): Promise<void> {
+  const cloud = stack.cloud();
   announce(cloud);
-  const outputs = stackOutputs(stack);
+  const outputs = stack.outputs();
   await firstServers(cloud, () => OpenStack.admin(outputs), console.log).catch((error: unknown) => {
     throw new Problem((error as Error).message, { cause: error });
   });

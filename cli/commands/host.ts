@@ -9,9 +9,8 @@ import { noteErased, wipe } from "../operations/install/wipe";
 import { diskReplacement } from "../operations/replace-disk";
 import { trust } from "../operations/trust";
 import { FOUND_PROBLEM, forThisStack } from "../outcome";
-import { openStack } from "../project/engine";
-import { stackCloud } from "../project/stack";
-import { applyEdit, planHostEdit } from "../project/stack-edit";
+import type { Stack } from "../project/open";
+import { applyEdit } from "../project/stack-edit";
 import { projectText } from "../project/stack-file";
 import { writeProjectFile } from "../project/stack-write";
 import { announce, knownHost } from "../terminal";
@@ -27,7 +26,7 @@ type Arguments =
   | readonly ["replace-disk", string, (string | undefined)?, (string | undefined)?]
   | readonly ["retire", string, readonly string[]];
 
-export async function run(stack: string, options: Options, ...args: Arguments): Promise<number> {
+export async function run(stack: Stack, options: Options, ...args: Arguments): Promise<number> {
   const status = (isDone: boolean): number => (isDone ? 0 : FOUND_PROBLEM);
   switch (args[0]) {
     case "inspect":
@@ -44,7 +43,7 @@ export async function run(stack: string, options: Options, ...args: Arguments): 
     case "reboot":
       return rebootHosts(stack, args[1]);
   }
-  const host = knownHost(stackCloud(stack), args[1]);
+  const host = knownHost(stack.cloud(), args[1]);
   switch (args[0]) {
     case "activate":
       return edit(stack, host, [
@@ -62,8 +61,8 @@ export async function run(stack: string, options: Options, ...args: Arguments): 
   }
 }
 
-async function rebootHosts(stack: string, names: readonly string[]): Promise<number> {
-  const cloud = stackCloud(stack);
+async function rebootHosts(stack: Stack, names: readonly string[]): Promise<number> {
+  const cloud = stack.cloud();
   announce(cloud);
   const hosts = names.map((name) => knownHost(cloud, name));
   await reboot(cloud, hosts, console.log);
@@ -88,8 +87,8 @@ function reinstalled({ keys = 1, rebuild: former }: HostConfig, rebuild: number)
 }
 
 /** A host that `host install` can install gets its new system at once. */
-async function replace(stack: string, host: HostConfig, options: Options): Promise<number> {
-  const state = await openStack(stack);
+async function replace(stack: Stack, host: HostConfig, options: Options): Promise<number> {
+  const state = await stack.lastUpdate();
   if (!host.install) return edit(stack, host, reinstalled(host, host.rebuild + 1));
   const known = state.known.find(({ name }) => name === host.name);
   if (!known)
@@ -108,7 +107,7 @@ async function replace(stack: string, host: HostConfig, options: Options): Promi
   console.log(
     forThisStack(
       isDone
-        ? `To let it join: ./cloud up -s ${stack}`
+        ? `To let it join: ./cloud up -s ${stack.name}`
         : `To go on: ./cloud host replace ${host.name}. To keep the host as it is, set rebuild to ${known.rebuild}, and take back the change of keys`,
     ),
   );
@@ -117,15 +116,13 @@ async function replace(stack: string, host: HostConfig, options: Options): Promi
 
 /** Changes a host in the file that lists it, and shows what `up` would do. */
 async function edit(
-  stack: string,
+  stack: Stack,
   host: HostConfig,
   changes: readonly Change[],
   advises = true,
 ): Promise<number> {
   const edits = withFileLock(() =>
-    changes.map(([option, value]) =>
-      applyEdit(() => planHostEdit(stack, host.name, option, value)),
-    ),
+    changes.map(([option, value]) => applyEdit(() => stack.planHostEdit(host.name, option, value))),
   );
   const [{ before, file }, { after }] = [edits[0]!, edits.at(-1)!];
   const options = { context: 3, headerOptions: FILE_HEADERS_ONLY };
@@ -138,6 +135,6 @@ async function edit(
     });
     throw error;
   });
-  if (advises) console.log(forThisStack(`To apply this: ./cloud up -s ${stack}`));
+  if (advises) console.log(forThisStack(`To apply this: ./cloud up -s ${stack.name}`));
   return status;
 }

@@ -12,8 +12,7 @@ import { type Request, runImport } from "../import/run";
 import { cephOf } from "../import/target/ceph";
 import { digest } from "../import/tools";
 import { forThisStack, FOUND_PROBLEM, Problem } from "../outcome";
-import { stackCloud } from "../project/stack";
-import { stackOutputs } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce, confirm } from "../terminal";
 
 interface Options extends DraftOptions {
@@ -100,7 +99,7 @@ async function requestOf(
   return { approve, folder: path.resolve(folder), plan: read, servers };
 }
 
-export async function run(stack: string, options: Options, ...words: Words): Promise<number> {
+export async function run(stack: Stack, options: Options, ...words: Words): Promise<number> {
   if (words[0] === "plan") return plan(options, words[1]);
   if (words[0] === "export") {
     await runExport(await requestOf(options, words[1], words[2], words[3]), say);
@@ -109,12 +108,12 @@ export async function run(stack: string, options: Options, ...words: Words): Pro
   const request = await requestOf(
     options,
     words[1],
-    options.work ?? path.join(cloudFolder(stack), "import"),
+    options.work ?? path.join(cloudFolder(stack.name), "import"),
     words[2],
   );
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   announce(cloud);
-  const admin = await OpenStack.admin(stackOutputs(stack));
+  const admin = await OpenStack.admin(stack.outputs());
   await runImport(
     { admin, ceph: options.throughGlance ? undefined : await cephOf(cloud), say },
     request,

@@ -5,6 +5,7 @@ import { BUILT_IN } from "../../components/services";
 import { NAMESPACE, PACKAGE } from "../../components/util/paths";
 import { pulumi } from "../../components/core/pulumi";
 import { projectFiles, type Site } from "../operations/site";
+import type { Stack } from "../project/open";
 import { useToolchain } from "../project/environment";
 import { shortStack } from "../project/name";
 import { namesOf } from "../project/stack-file";
@@ -26,7 +27,7 @@ const IGNORED = ["node_modules/", ".cloud/"];
 
 /** Writes a project into the working directory, and creates its first stack. If that fails, it leaves no file. */
 export async function run(
-  fullName: string,
+  { name: fullName }: Stack,
   { backend, keystoneOnly = false, oneHost = false, name, secretsProvider, ...sources }: Options,
 ): Promise<void> {
   const folder = process.cwd();

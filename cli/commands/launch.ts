@@ -1,12 +1,11 @@
 import * as path from "node:path";
 import { Guests, keyFolder } from "../../components/access/guests";
 import { OpenStack } from "../../components/access/openstack";
-import { type Cloud } from "../../components/config";
+import type { Cloud } from "../../components/config";
 import { DEBIAN_IMAGE, DEBIAN_NEEDS, TEST_IMAGE } from "../../components/config/images";
 import { forThisStack } from "../outcome";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
-import { stackOutputs } from "../project/state";
 
 interface Options {
   readonly delete?: boolean;
@@ -16,14 +15,14 @@ interface Options {
 }
 
 /** The servers of this command, with their network and key. */
-export function launchedServers(api: OpenStack, stack: string): Guests {
-  return new Guests(api, "launched", keyFolder(stack));
+export function launchedServers(api: OpenStack, stack: Stack): Guests {
+  return new Guests(api, "launched", keyFolder(stack.name));
 }
 
-export async function run(stack: string, options: Options, name: string): Promise<void> {
-  const cloud = stackCloud(stack);
+export async function run(stack: Stack, options: Options, name: string): Promise<void> {
+  const cloud = stack.cloud();
   announce(cloud);
-  const servers = launchedServers(await OpenStack.admin(stackOutputs(stack)), stack);
+  const servers = launchedServers(await OpenStack.admin(stack.outputs()), stack);
   if (options.delete) {
     await servers.remove(name);
     console.log(`${name} is deleted`);
@@ -47,9 +46,9 @@ export async function run(stack: string, options: Options, name: string): Promis
       { cause: error },
     );
   });
-  const key = path.relative(process.cwd(), path.join(keyFolder(stack), "key"));
+  const key = path.relative(process.cwd(), path.join(keyFolder(stack.name), "key"));
   console.log(`log in  ssh -i ${key} ${servers.user}@${server.floating}`);
-  console.log(forThisStack(`delete  ./cloud launch ${name} --delete -s ${stack}`));
+  console.log(forThisStack(`delete  ./cloud launch ${name} --delete -s ${stack.name}`));
 }
 
 /** Debian, if the cloud has it and the flavor is large enough. */

@@ -1,10 +1,10 @@
+import type { Stack } from "../project/open";
 import { stackCatalogue } from "../project/stack-file";
 import { needHostFiles } from "../../components/access/ssh";
 import { findService } from "../../components/core/catalogue";
 import { asRoot } from "../../components/core/document";
 import { followRequest, requestId } from "../operations/request";
 import { FOUND_PROBLEM } from "../outcome";
-import { stackCloud } from "../project/stack";
 import { knownHost } from "../terminal";
 import { run as ssh } from "./ssh";
 
@@ -41,7 +41,7 @@ interface Options {
 }
 
 export function run(
-  stack: string,
+  stack: Stack,
   { follow, request }: Options,
   host?: string,
   service?: string,
@@ -51,7 +51,7 @@ export function run(
     throw new Error(
       "expected a host and a service, or only --request. Fix: ./cloud logs HOST SERVICE",
     );
-  const catalogue = stackCatalogue(stack);
+  const catalogue = stackCatalogue(stack.name);
   const names = catalogue.services.map(({ name }) => name);
   const entry = findService(catalogue, service);
   if (!entry)
@@ -63,13 +63,13 @@ export function run(
   const command = follow
     ? `journalctl -f -n 20 ${units} & tail -n 20 -F ${files}`
     : `journalctl --no-pager -n 100 ${units}; tail -n 100 ${files}; true`;
-  const printLogs = asRoot(knownHost(stackCloud(stack), host), `sh -c "${command}" 2>/dev/null`);
+  const printLogs = asRoot(knownHost(stack.cloud(), host), `sh -c "${command}" 2>/dev/null`);
   return ssh(stack, {}, host, [printLogs]);
 }
 
-async function printRequest(stack: string, id: string): Promise<number> {
-  const cloud = stackCloud(stack);
-  needHostFiles(stack);
+async function printRequest(stack: Stack, id: string): Promise<number> {
+  const cloud = stack.cloud();
+  needHostFiles(stack.name);
   const { lines, problems } = await followRequest(cloud, id);
   for (const line of lines) console.log(line);
   for (const problem of problems) console.error(`warning: lines may be missing from ${problem}`);

@@ -3,7 +3,7 @@ import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { applyMigration, planMigration } from "../operations/migrate";
 import { COULD_NOT_RUN, forThisStack, FOUND_PROBLEM } from "../outcome";
 import { unlock } from "../project/backend";
-import { programArguments } from "../project/stack-file";
+import type { Stack } from "../project/open";
 import { confirm } from "../terminal";
 
 interface Options {
@@ -11,15 +11,15 @@ interface Options {
   readonly yes?: boolean;
 }
 
-export async function run(stack: string, { check, yes }: Options): Promise<number> {
-  await unlock(stack);
+export async function run(stack: Stack, { check, yes }: Options): Promise<number> {
+  await unlock(stack.name);
   const migration = planMigration(stack);
   const { file, optionLines, state, stateLines } = migration;
   if (optionLines.length + stateLines.length === 0) {
-    console.log(`The stack ${stack} has today's form. There is nothing to migrate.`);
+    console.log(`The stack ${stack.name} has today's form. There is nothing to migrate.`);
     return 0;
   }
-  const byHand = programArguments.has(stack) && optionLines.length > 0;
+  const byHand = stack.isInCode && optionLines.length > 0;
   printList(byHand ? "Change these in your program:" : `In ${file.name}:`, optionLines);
   printList("In the state:", stateLines);
   const { after, before, name } = file;

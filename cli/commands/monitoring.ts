@@ -13,16 +13,15 @@ import {
 } from "../../components/operations/prometheus/rules";
 import { plainSecret } from "../../components/secrets";
 import { usesTls } from "../../components/core/tls-stages";
-import { stackCloud } from "../project/stack";
-import { stackSecrets } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
 import { writePrivate, writeWhole } from "../../components/util/files";
 
 const AUTHORITY = "authority.pem";
 const SCRAPER = "scraper.pem";
 
-export function run(stack: string, { export: folder }: { readonly export?: string }): void {
-  const cloud = stackCloud(stack);
+export function run(stack: Stack, { export: folder }: { readonly export?: string }): void {
+  const cloud = stack.cloud();
   announce(cloud);
   if (!cloud.monitoring.enabled)
     throw new Error("the cloud has no metrics. Fix: ./cloud config set monitoring.enabled true");
@@ -33,15 +32,15 @@ export function run(stack: string, { export: folder }: { readonly export?: strin
       );
     console.log(`address   ${overviewUrl(cloud)}
 user      admin
-password  ${plainSecret(cloud, stackSecrets(stack), "monitoring")}`);
+password  ${plainSecret(cloud, stack.secrets(), "monitoring")}`);
     return;
   }
   const services = servicesIn(cloud);
   const files = {
     "scrape.yml": stringify(scrapeConfigs(cloud, services, scraperTls(cloud, SCRAPER, AUTHORITY))),
     ...(usesTls(cloud) && {
-      [AUTHORITY]: plainAuthorities(cloud, stackSecrets(stack), "hosts"),
-      [SCRAPER]: plainSecret(cloud, stackSecrets(stack), "tls-scraper"),
+      [AUTHORITY]: plainAuthorities(cloud, stack.secrets(), "hosts"),
+      [SCRAPER]: plainSecret(cloud, stack.secrets(), "tls-scraper"),
     }),
     "alerts.yml": stringify(ruleGroups(cloud, services)),
     "grafana.json": sortedJson(grafanaDashboard(cloud, services)),

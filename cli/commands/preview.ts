@@ -1,11 +1,11 @@
 import { writeReport } from "../operations/report";
 import { plural } from "../../components/util/text";
 import { FOUND_PROBLEM } from "../outcome";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
-import { openStack, operate } from "../project/engine";
+import { operate } from "../project/engine";
 import { changeLines, Progress } from "../progress";
 import { recoverLostSeed } from "../project/recovery";
-import { stackCloud } from "../project/stack";
 import { skipping } from "../../components/guards/skip";
 import { checkCertificate } from "../project/state";
 
@@ -20,7 +20,7 @@ interface Options {
 }
 
 export async function run(
-  name: string,
+  stack: Stack,
   options: Options,
   flags: readonly string[] = [],
 ): Promise<number> {
@@ -30,16 +30,16 @@ export async function run(
       throw new Error(
         "a report takes no flags for pulumi. Fix: leave them out, or save a plan for --plan",
       );
-    if (reported.base === undefined && reported.plan === undefined) await open(name);
-    return (await writeReport(name, reported)) ? FOUND_PROBLEM : 0;
+    if (reported.base === undefined && reported.plan === undefined) await open(stack);
+    return (await writeReport(stack, reported)) ? FOUND_PROBLEM : 0;
   }
-  const cloud = stackCloud(name);
-  await open(name);
+  const cloud = stack.cloud();
+  await open(stack);
   checkCertificate(cloud);
   announce(cloud);
   const hosts = cloud.hosts.map((host) => host.name);
   const progress = new Progress(
-    name,
+    stack.name,
     "preview",
     hosts,
     flags.length > 0 ? process.stderr : process.stdout,
@@ -59,7 +59,7 @@ export async function run(
   return 0;
 }
 
-async function open(stack: string): Promise<void> {
-  await recoverLostSeed(stack, false);
-  await openStack(stack);
+async function open(stack: Stack): Promise<void> {
+  await recoverLostSeed(stack.name, false);
+  await stack.lastUpdate();
 }

@@ -22,11 +22,11 @@ import { obstacles, openCloud } from "../operations/records/open";
 import { applyRepairs, differenceLines } from "../operations/records/repair";
 import { COULD_NOT_RUN, FOUND_PROBLEM } from "../outcome";
 import { backendName } from "../project/backend";
-import { stackCloud } from "../project/stack";
-import { applyEdit, planEdit, planHostEdit } from "../project/stack-edit";
+import type { Stack } from "../project/open";
+import { applyEdit } from "../project/stack-edit";
 import { install } from "../operations/install/install";
 import { endStandIns } from "../project/stand-in";
-import { createStack, findState, stackOutputs, stackSecrets } from "../project/state";
+import { createStack } from "../project/state";
 import { announce, confirm } from "../terminal";
 import { needBackups } from "./backup";
 import { run as migrate } from "./migrate";
@@ -43,18 +43,18 @@ interface Options {
 }
 
 export async function run(
-  stack: string,
+  stack: Stack,
   { compare, from, open, repair, state, yes }: Options,
   name?: string,
 ): Promise<number> {
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   announce(cloud);
   if (compare) return printDifferences(cloud).then(() => 0);
   if (open) return openAnyway(cloud, yes);
   if (repair) return repairRecords(cloud, yes);
   needBackups(cloud);
-  const resources = findState(stack)?.resources ?? [];
-  const repository = new Repository(cloud, stackSecrets(stack), from);
+  const resources = stack.findState()?.resources ?? [];
+  const repository = new Repository(cloud, stack.secrets(), from);
   if (state && resources.length > 0)
     throw new Error(
       `expected an empty state, got ${resources.length} resources. Fix: leave out --state, or log in to another backend`,
@@ -63,11 +63,11 @@ export async function run(
   if (knownHosts(resources).length === 0)
     throw new Error("the stack's state has no cloud. Fix: ./cloud restore --state");
 
-  if (!fs.existsSync(sshConfig(stack))) writeCredentials(cloud, stackOutputs(stack));
+  if (!fs.existsSync(sshConfig(stack.name))) writeCredentials(cloud, stack.outputs());
   const begun = restoreOf(cloud);
   if (begun?.id.startsWith(name ?? "") && (await isClosed(cloud))) {
     console.log(`The restore of the backup ${begun.id.slice(0, 8)} goes on.`);
-    return finish(cloud);
+    return finish(stack);
   }
 
   const snapshot = await repository.find(CONTROL_PLANE, name);
@@ -90,24 +90,25 @@ export async function run(
   await offerMaps(cloud, repository, tagOf({ id, rebuild }));
   withFileLock(() => {
     // The new controllers install the recorded state of the archive anyway.
-    if (cloud.update) applyEdit(() => planEdit(stack, ["updates", "record"], undefined));
+    if (cloud.update) applyEdit(() => stack.planEdit(["updates", "record"], undefined));
     for (const { name: host, restores = 0 } of controllers.length === 1 ? controllers : [])
-      applyEdit(() => planHostEdit(stack, host, "restores", restores + 1));
-    applyEdit(() => planEdit(stack, ["backup", "restore"], { id, rebuild }));
+      applyEdit(() => stack.planHostEdit(host, "restores", restores + 1));
+    applyEdit(() => stack.planEdit(["backup", "restore"], { id, rebuild }));
     for (const { keys = 1, name: host } of controllers) {
-      applyEdit(() => planHostEdit(stack, host, "rebuild", rebuild));
-      applyEdit(() => planHostEdit(stack, host, "keys", Math.max(rebuild, keys + 1)));
+      applyEdit(() => stack.planHostEdit(host, "rebuild", rebuild));
+      applyEdit(() => stack.planHostEdit(host, "keys", Math.max(rebuild, keys + 1)));
     }
   });
   console.log("The stack has the restore now. If it stops, run this command again.");
   const installed = controllers.filter((host) => host.install).map((host) => host.name);
   if (installed.length > 0) await install(stack, installed, { yes: true });
-  return finish(stackCloud(stack));
+  return finish(stack);
 }
 
-async function finish(cloud: Cloud): Promise<number> {
+async function finish(stack: Stack): Promise<number> {
+  const cloud = stack.cloud();
   Object.assign(process.env, skipping("backup"));
-  await up(cloud.stack, { yes: true, skipFirstServer: true });
+  await up(stack, { yes: true, skipFirstServer: true });
   await openIfRepaired(cloud, await printDifferences(cloud));
   // With its old record, a server that has moved would boot a second time.
   if (losesAllMonitors(cloud))
@@ -117,16 +118,16 @@ async function finish(cloud: Cloud): Promise<number> {
   return 0;
 }
 
-async function restoreState(stack: string, repository: Repository, name?: string): Promise<number> {
+async function restoreState(stack: Stack, repository: Repository, name?: string): Promise<number> {
   const { id, time } = await repository.find(STATE, name);
   const { state } = JSON.parse(await repository.read(id, STATE, true)) as SavedState;
   endStandIns();
   // `--state` asks for just that, and the stack never stays empty.
-  if (!findState(stack)) createStack(stack);
-  pulumi(["stack", "import", "--stack", stack], JSON.stringify(state));
+  if (!stack.findState()) createStack(stack.name);
+  pulumi(["stack", "import", "--stack", stack.name], JSON.stringify(state));
   console.log(`The stack has its state of ${time} again, in ${backendName()}.`);
   // A backup has the form of the version that made it.
-  return isOlder(readState(stack)) ? migrate(stack, { yes: true }) : 0;
+  return isOlder(readState(stack.name)) ? migrate(stack, { yes: true }) : 0;
 }
 
 async function differences(cloud: Cloud): Promise<Differences> {

@@ -1,7 +1,7 @@
 import { execute } from "../../components/util/process";
 
 export function run(
-  _: string,
+  _: unknown,
   __: unknown,
   [program, ...args]: readonly [string, ...string[]],
 ): Promise<number> {

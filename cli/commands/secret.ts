@@ -14,32 +14,32 @@ import { addNextSeed, forgetNextSeed, promoteSeed } from "../operations/rotation
 import { moveStaleServers, staleServers } from "../operations/rotation/servers";
 import { COULD_NOT_RUN, FOUND_PROBLEM } from "../outcome";
 import { unlock } from "../project/backend";
+import type { Stack } from "../project/open";
 import { recoverLostSeed, recoverSeed } from "../project/recovery";
-import { editableStack, stackCloud } from "../project/stack";
-import { writeOption } from "../project/stack-edit";
-import { checkedSecrets, findState, noCloud, stackSecrets } from "../project/state";
+import { editableStack } from "../project/stack";
+import { noCloud } from "../project/state";
 import { confirm } from "../terminal";
 import { run as up } from "./up";
 
 export async function run(
-  stack: string,
+  stack: Stack,
   { yes }: { readonly yes?: boolean },
   verb: "recover" | "rotate",
 ): Promise<number> {
-  await unlock(stack);
-  const state = findState(stack);
-  if (!state || !hasCloud(state)) throw noCloud(stack);
+  await unlock(stack.name);
+  const state = stack.findState();
+  if (!state || !hasCloud(state)) throw noCloud(stack.name);
   if (verb === "rotate") return rotate(stack, state, yes);
-  console.log(recoverSeed(stack));
+  console.log(recoverSeed(stack.name));
   return 0;
 }
 
 /** Three updates. The stack file says which one is due, so the same command goes on after an interruption. */
-async function rotate(stack: string, state: State, yes?: boolean): Promise<number> {
-  editableStack(stack, "security");
-  await recoverLostSeed(stack, true);
+async function rotate(stack: Stack, state: State, yes?: boolean): Promise<number> {
+  editableStack(stack.name, "security");
+  await recoverLostSeed(stack.name, true);
   const agrees = async (question: string): Promise<boolean> => yes === true || confirm(question);
-  const step = (): Cloud["security"]["rotation"] => stackCloud(stack).security.rotation;
+  const step = (): Cloud["security"]["rotation"] => stack.cloud().security.rotation;
   const apply = async (): Promise<void> => {
     console.log(`\nNew seed: ${ROTATION_STEPS[step() ?? "done"]}.`);
     await up(stack, { skipFirstServer: true, yes: true }, ["--skip-preview"]);
@@ -47,25 +47,25 @@ async function rotate(stack: string, state: State, yes?: boolean): Promise<numbe
   const isResumed =
     deployedSecurity(state)?.rotation === "offered" && new Journal(state).lastFinished;
 
-  if (!step() && checkedSecrets(stack, state).nextSeed === undefined) {
-    await checkRotation(stackCloud(stack));
-    console.log(warningOf(stackCloud(stack)));
-    if (!(await agrees(`Replace all secrets of ${stack}?`))) return COULD_NOT_RUN;
-    addNextSeed(stackCloud(stack));
+  if (!step() && stack.checkedSecrets(state).nextSeed === undefined) {
+    await checkRotation(stack.cloud());
+    console.log(warningOf(stack.cloud()));
+    if (!(await agrees(`Replace all secrets of ${stack.name}?`))) return COULD_NOT_RUN;
+    addNextSeed(stack.cloud());
   }
   // In the last step, both are the new one.
-  const { nextSeed, seed } = stackSecrets(stack);
-  if (!step() && nextSeed !== seed) writeOption(stack, ["security", "rotation"], "offered");
+  const { nextSeed, seed } = stack.secrets();
+  if (!step() && nextSeed !== seed) stack.writeOption(["security", "rotation"], "offered");
   if (step() === "offered") {
     await apply();
-    const keys = keysForOthers(stackCloud(stack));
+    const keys = keysForOthers(stack.cloud());
     for (const line of keys) console.log(line);
     // With --yes, the operator can have added the keys only if an earlier run printed them.
     if (keys.length > 0 && !(yes ? isResumed : await agrees("Have you added these keys?"))) {
       console.log("Then run this command again.");
       return COULD_NOT_RUN;
     }
-    writeOption(stack, ["security", "rotation"], "used");
+    stack.writeOption(["security", "rotation"], "used");
   }
   if (step() === "used") {
     // A step of another service can fail when Ceph has its new key already.
@@ -75,12 +75,12 @@ async function rotate(stack: string, state: State, yes?: boolean): Promise<numbe
       );
       throw error;
     });
-    await moveStaleServers(stackCloud(stack), console.log);
-    promoteSeed(stackCloud(stack));
+    await moveStaleServers(stack.cloud(), console.log);
+    promoteSeed(stack.cloud());
   }
   await apply();
   forgetNextSeed(stack);
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   const stale = (await staleServers(cloud)).map(
     ({ id }) => `Server ${id} still has Ceph's old key: openstack server reboot --hard ${id}`,
   );

@@ -1,6 +1,6 @@
 import { needHostFiles } from "../../components/access/ssh";
 import { cloudNotices, isUrgent, noticeLines } from "../operations/notices";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { healthWithin } from "../../components/guards/health";
 import { healthTable } from "../../components/guards/health-table";
 import { some } from "../../components/util/text";
@@ -13,10 +13,10 @@ interface Options {
   readonly wait: number;
 }
 
-export async function run(stack: string, { all, json, wait }: Options): Promise<number> {
-  const cloud = stackCloud(stack);
+export async function run(stack: Stack, { all, json, wait }: Options): Promise<number> {
+  const cloud = stack.cloud();
   announce(cloud);
-  needHostFiles(stack);
+  needHostFiles(stack.name);
   const health = await healthWithin(cloud, wait, console.error);
   const notices = await cloudNotices(cloud, health);
   const sick = [...new Set(health.filter(({ ok }) => !ok).map(({ host }) => host))];

@@ -20,8 +20,7 @@ import { collect } from "../../components/util/process";
 import { Logins } from "../operations/logins";
 import { cloudNotices, noticeLines } from "../operations/notices";
 import { redactor } from "../operations/redact";
-import { stackCloud } from "../project/stack";
-import { checkedSecrets, viewState } from "../project/state";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
 import { writePrivate } from "../../components/util/files";
 
@@ -34,14 +33,14 @@ interface Options {
 const AT_ONCE = 8;
 
 /** It also works before the first `up`, and with hosts that are down. */
-export async function run(stack: string, { hours, output }: Options): Promise<void> {
-  const cloud = stackCloud(stack);
+export async function run(stack: Stack, { hours, output }: Options): Promise<void> {
+  const cloud = stack.cloud();
   announce(cloud);
-  const secrets = checkedSecrets(stack, viewState(stack));
+  const secrets = stack.checkedSecrets(stack.viewState());
   if (secrets.seed === undefined)
-    throw new Error(`${stack} has no seed, and so no cloud. Fix: ./cloud up`);
+    throw new Error(`${stack.name} has no seed, and so no cloud. Fix: ./cloud up`);
   const logins = new Logins(cloud, secrets);
-  const name = `support-${stack}-${new Date().toISOString().slice(0, 10)}`;
+  const name = `support-${stack.name}-${new Date().toISOString().slice(0, 10)}`;
   const redacted = redactor(allSecrets(cloud, secrets));
   const put = (file: string, text: string): void => {
     const at = path.join(logins.folder, name, file);

@@ -11,17 +11,9 @@ import { COULD_NOT_RUN } from "../outcome";
 import { changeLines, Progress } from "../progress";
 import { unlock } from "../project/backend";
 import { forgetPending, operate } from "../project/engine";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { endStandIns } from "../project/stand-in";
-import {
-  checkCertificate,
-  checkedSecrets,
-  createStack,
-  ensureSeed,
-  findState,
-  hasSeed,
-  missingStack,
-} from "../project/state";
+import { checkCertificate, createStack, hasSeed, missingStack } from "../project/state";
 import { announce, confirm } from "../terminal";
 
 interface Options {
@@ -34,29 +26,29 @@ interface Options {
 
 /** `pulumi up` with set-up, a question and the progress view. The guards are the program's: components/procedures/sequence.ts. */
 export async function run(
-  name: string,
+  stack: Stack,
   options: Options,
   flags: readonly string[] = [],
 ): Promise<number> {
-  const cloud = stackCloud(name);
+  const cloud = stack.cloud();
   endStandIns();
-  await unlock(name);
-  const found = findState(name);
+  await unlock(stack.name);
+  const found = stack.findState();
   if (!found) {
-    if (hasSeed(name) && !options.createStack && !(await agreesToCreate(name)))
+    if (hasSeed(stack.name) && !options.createStack && !(await agreesToCreate(stack)))
       return COULD_NOT_RUN;
-    createStack(name);
+    createStack(stack.name);
   }
   const state = found ?? { pending: [], resources: [] };
   const { pending, resources } = state;
   const known = knownHosts(resources);
   // The program refuses too, but another seed would first show as a certificate that doesn't fit.
-  if (hasCloud(state)) checkedSecrets(name, state);
+  if (hasCloud(state)) stack.checkedSecrets(state);
   checkCertificate(cloud);
   announce(cloud);
-  if (!hasCloud(state)) ensureSeed(name, state);
+  if (!hasCloud(state)) stack.ensureSeed(state);
   // Existing servers may still have the cloud of a state that was forgotten.
-  if (known.length === 0 && cloud.backend !== "inventory") secureNewCloud(name);
+  if (known.length === 0 && cloud.backend !== "inventory") secureNewCloud(stack.name);
   for (const { resource } of pending.filter(
     (each) => each.type === "creating" && !isOfCloud(each.resource),
   ))
@@ -64,7 +56,7 @@ export async function run(
       `warning: an interrupted run may have created ${nameOf(resource.urn)}. Fix: if the cloud has it twice, delete the older one`,
     );
   const hosts = cloud.hosts.map((host) => host.name);
-  const progress = new Progress(name, "up", hosts);
+  const progress = new Progress(stack.name, "up", hosts);
   const env = skipping(
     options.skipPolicies && "policies",
     options.skipPrecheck && "precheck",
@@ -87,7 +79,7 @@ export async function run(
   }
   if (asks && progress.findsChanges) {
     for (const line of changeLines(progress.changes, hosts)) progress.print(line);
-    const question = `${plural(progress.changes.size, "change")} to ${name}, details in ${progress.logFile}. Apply?`;
+    const question = `${plural(progress.changes.size, "change")} to ${stack.name}, details in ${progress.logFile}. Apply?`;
     if (!(await confirm(question))) return COULD_NOT_RUN;
   }
   // If a host is down, the others are changed. But a host that leaves stays until all steps have succeeded, and so do the resources of an
@@ -110,7 +102,7 @@ export async function run(
     env,
   );
   if (!previews && !progress.findsChanges) progress.print("  nothing to change");
-  if (pending.length > 0) forgetPending(name);
+  if (pending.length > 0) forgetPending(stack.name);
   // The program has saved it before Pulumi's last deletions.
   if (cloud.backup)
     await backUpState(cloud).catch((error: unknown) => {
@@ -118,15 +110,15 @@ export async function run(
     });
   const next =
     progress.creates && hasCompute(cloud) ? " To start a server: ./cloud launch web" : "";
-  progress.print(`\nThe cloud ${name} is ready.${next}`);
+  progress.print(`\nThe cloud ${stack.name} is ready.${next}`);
   return 0;
 }
 
 /** With an empty state, `up` would deploy over a running cloud without its guards. So `--yes` is no answer. */
-function agreesToCreate(stack: string): Promise<boolean> {
+function agreesToCreate(stack: Stack): Promise<boolean> {
   if (process.stdin.isTTY)
-    return confirm(`${missingStack(stack)}\nCreate the stack, for a new cloud?`);
+    return confirm(`${missingStack(stack.name)}\nCreate the stack, for a new cloud?`);
   throw new Error(
-    `${missingStack(stack)}\nNothing was changed. Fix: for a new cloud, run ./cloud up --create-stack`,
+    `${missingStack(stack.name)}\nNothing was changed. Fix: for a new cloud, run ./cloud up --create-stack`,
   );
 }

@@ -14,8 +14,7 @@ import { hasEnvironment } from "../../components/release/environment";
 import { updateLock } from "../operations/lock";
 import { survey } from "../operations/survey";
 import { forThisStack } from "../outcome";
-import { stackSource } from "../project/stack";
-import { writeOption } from "../project/stack-edit";
+import type { Stack } from "../project/open";
 import { namesOf } from "../project/stack-file";
 import { announce } from "../terminal";
 import { writeWhole } from "../../components/util/files";
@@ -26,12 +25,12 @@ interface Options {
 }
 
 /** Changes the stack, and no host. */
-export async function run(stack: string, { lock, to }: Options): Promise<void> {
+export async function run(stack: Stack, { lock, to }: Options): Promise<void> {
   // This command is what repairs a record.
-  const source = stackSource(stack);
+  const source = stack.source();
   const cloud = parseSource(
     { ...source, raw: withValue(source.raw, ["updates", "record"], undefined) },
-    namesOf(stack),
+    namesOf(stack.name),
   );
   useTimeFactor(cloud);
   announce(cloud);
@@ -40,7 +39,7 @@ export async function run(stack: string, { lock, to }: Options): Promise<void> {
     throw new Error(
       `--lock: OpenStack ${cloud.release} comes from Debian's packages. Fix: leave it out`,
     );
-  if (!lock) needHostFiles(stack);
+  if (!lock) needHostFiles(stack.name);
   const record = lock ? undefined : await survey(cloud, snapshot);
   const files = [
     await updateLock(cloud, to && snapshot),
@@ -56,14 +55,14 @@ export async function run(stack: string, { lock, to }: Options): Promise<void> {
 }
 
 /** @returns its path, or undefined if it would be empty. */
-function writeRecord(stack: string, source: Source, record: UpdateRecord): string | undefined {
+function writeRecord(stack: Stack, source: Source, record: UpdateRecord): string | undefined {
   if (record.groups.length === 0) return undefined;
-  const file = `updates/${stack}.yaml`;
+  const file = `updates/${stack.name}.yaml`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
   writeWhole(path.join(ROOT, file), recordYaml(record));
   for (const [option, value] of Object.entries({ snapshot: record.snapshot, record: file })) {
     if (valueAt(source.raw, ["updates", option]) === value) continue;
-    writeOption(stack, ["updates", option], value);
+    stack.writeOption(["updates", option], value);
   }
   for (const group of record.groups) {
     const names = Object.keys(group.packages);

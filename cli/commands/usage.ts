@@ -7,7 +7,7 @@ import { askAny } from "../../components/guards/host-life";
 import { measuresOf, reportTask } from "../../components/operations/housekeeping/metering";
 import { asCsv, asJson, asTable, usageOf } from "../operations/usage/report";
 import { shown, spanOf } from "../operations/usage/span";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { announce } from "../terminal";
 
 interface Options {
@@ -17,19 +17,19 @@ interface Options {
   readonly to?: string;
 }
 
-export async function run(stack: string, { csv, json, ...given }: Options): Promise<void> {
+export async function run(stack: Stack, { csv, json, ...given }: Options): Promise<void> {
   const span = spanOf(given, new Date());
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   announce(cloud);
   if (!hasCompute(cloud))
     throw new Error(
-      `${stack} has only Keystone, so projects use nothing. Fix: choose another stack with -s`,
+      `${stack.name} has only Keystone, so projects use nothing. Fix: choose another stack with -s`,
     );
-  needHostFiles(stack);
+  needHostFiles(stack.name);
   const services = servicesIn(cloud);
   const task = reportTask(services, span.from, span.to);
   const hosts = presentHosts(cloud.hosts);
-  const answer = await askAny(hosts, "controller", stack, RUNNER, (host) => ({
+  const answer = await askAny(hosts, "controller", stack.name, RUNNER, (host) => ({
     input: JSON.stringify(taskDocument({ cloud, host }, task)),
     limitSeconds: task.timeout + 60,
   }));

@@ -5,11 +5,10 @@ import * as path from "node:path";
 import * as readline from "node:readline";
 import { OpenStack } from "../../components/access/openstack";
 import { authorityFile } from "../../components/access/credentials";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { commonConf, tempestConf } from "../operations/tempest-conf";
 import { hasCompute } from "../../components/core/catalogue";
 import { cloudFolder, scriptPath } from "../../components/util/paths";
-import { stackOutputs } from "../project/state";
 import { cleanUp } from "../operations/tempest-cleanup";
 import { writePrivate } from "../../components/util/files";
 
@@ -35,13 +34,13 @@ interface Options {
 
 /** Returns 1 if a test failed. */
 export async function run(
-  stack: string,
+  stack: Stack,
   { cleanup, full, list }: Options,
   regex?: string,
 ): Promise<number> {
   const selected = selection(regex, full);
   if (cleanup && !list) {
-    await cleanUp(await OpenStack.admin(stackOutputs(stack)), hasCompute(stackCloud(stack)));
+    await cleanUp(await OpenStack.admin(stack.outputs()), hasCompute(stack.cloud()));
     return 0;
   }
   const programs = execFileSync(path.join(FILES, "install"), {
@@ -49,16 +48,16 @@ export async function run(
     // The download can take minutes, and says so first.
     stdio: ["ignore", "pipe", "inherit"],
   }).trim();
-  const folder = path.join(cloudFolder(stack), "tempest");
+  const folder = path.join(cloudFolder(stack.name), "tempest");
   fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
   if (list) {
     const tests = listTests(programs, folder, [...selected, "--exclude-list", EXCLUDE]);
     console.log(tests.join("\n"));
     return 0;
   }
-  const outputs = stackOutputs(stack);
-  const authority = authorityFile(outputs, stack);
-  const cloud = stackCloud(stack);
+  const outputs = stack.outputs();
+  const authority = authorityFile(outputs, stack.name);
+  const cloud = stack.cloud();
   const conf = await tempestConf(cloud, outputs, authority);
   writePrivate(path.join(folder, "tempest.conf"), conf);
   // The dashboard's test ignores tempest's option.

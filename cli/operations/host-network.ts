@@ -12,7 +12,7 @@ import { scriptPath } from "../../components/util/paths";
 import { tar } from "../../components/util/tar";
 import { quoted } from "../../components/util/text";
 import { FOUND_PROBLEM, Problem } from "../outcome";
-import { stackCloud } from "../project/stack";
+import type { Stack } from "../project/open";
 import { confirm, knownHost } from "../terminal";
 import { BOOT_SECONDS } from "./install/installer";
 import { Session } from "./install/session";
@@ -69,7 +69,7 @@ export function networkDifferences(
 }
 
 export async function hostNetwork(
-  stack: string,
+  stack: Stack,
   name: string,
   { apply, from, yes }: NetworkOptions,
 ): Promise<number> {
@@ -154,8 +154,8 @@ export async function hostNetwork(
     session.say(host, "answers, and keeps the new network");
   };
   if (known.some((each) => each.name === host.name)) {
-    needHostFiles(stack);
-    const deployed = stackCloud(stack);
+    needHostFiles(stack.name);
+    const deployed = stack.cloud();
     await reboot(deployed, [knownHost(deployed, name)], console.log, restart);
   } else await restart();
   return 0;

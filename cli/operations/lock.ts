@@ -6,9 +6,9 @@ import { ROOT, scriptPath } from "../../components/util/paths";
 import { collect } from "../../components/util/process";
 import { plural, some } from "../../components/util/text";
 import { hasEnvironment, hasOwnLock, lockFile, lockOf } from "../../components/release/environment";
-import { writeOption } from "../project/stack-edit";
 import { readText } from "../../components/config/text-file";
 import { writeWhole } from "../../components/util/files";
+import { Stack } from "../project/open";
 
 /**
  * Writes a lock file with the fixes that have been published for the cloud's release, and names it in the stack file.
@@ -40,7 +40,7 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
   const file = `updates/${stack}-${release}.txt`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
   writeWhole(path.join(ROOT, file), stdout);
-  if (cloud.updates.lock !== file) writeOption(stack, ["updates", "lock"], file);
+  if (cloud.updates.lock !== file) Stack.of(cloud).writeOption(["updates", "lock"], file);
   if (changed.length > 0)
     console.log(
       `OpenStack ${release}\n  ${plural(changed.length, "package")}: ${some(changed)}\n  restarts: all its services`,

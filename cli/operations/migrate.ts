@@ -21,13 +21,8 @@ import { BUILT_IN } from "../../components/services";
 import { writePrivate } from "../../components/util/files";
 import { cloudFolder, ROOT } from "../../components/util/paths";
 import { withFileLock } from "../project/file-lock";
-import {
-  namesOf,
-  openStackFile,
-  programArguments,
-  projectText,
-  rawOptions,
-} from "../project/stack-file";
+import type { Stack } from "../project/open";
+import { namesOf, projectText, rawOptions } from "../project/stack-file";
 import { keyFor, writeProjectFile } from "../project/stack-write";
 import { temporaryFile } from "../project/stand-in";
 import { ifStackExists, stackSecrets } from "../project/state";
@@ -44,13 +39,13 @@ export interface Migration {
 }
 
 /** Changes nothing. */
-export function planMigration(stack: string): Migration {
-  const found = ifStackExists(() => readState(stack));
+export function planMigration(stack: Stack): Migration {
+  const found = ifStackExists(() => readState(stack.name));
   const { cloud, lines, options } = todaysOptions(stack, found);
-  const file = openStackFile(stack);
+  const file = stack.file();
   const before = projectText(file.name);
   let { content } = file;
-  if (!programArguments.has(stack))
+  if (!stack.isInCode)
     for (const name of Object.keys({ ...file.options, ...options }))
       if (options[name] !== file.options[name])
         content = withValue(content, ["config", keyFor(file, name)], options[name]);
@@ -58,16 +53,16 @@ export function planMigration(stack: string): Migration {
   return {
     file: { name: file.name, before, after },
     optionLines: lines,
-    ...(found && isOlder(found) ? todaysState(cloud, found) : { stateLines: [] }),
+    ...(found && isOlder(found) ? todaysState(stack, cloud, found) : { stateLines: [] }),
   };
 }
 
 function todaysOptions(
-  stack: string,
+  stack: Stack,
   state: State | undefined,
 ): { cloud: Cloud; lines: readonly string[]; options: Options } {
-  const names = namesOf(stack);
-  const given = rawOptions(stack).options;
+  const names = namesOf(stack.name);
+  const given = rawOptions(stack.name).options;
   const source = (options: Options): ReturnType<typeof withFiles> =>
     withFiles(BUILT_IN, withoutSecretOptions(options), ROOT);
   const { hosts = [] } = source(given).raw as { hosts?: readonly { roles?: readonly string[] }[] };
@@ -83,11 +78,15 @@ function todaysOptions(
 }
 
 /** Version 0.4 moved what a killed Pulumi had begun from the state to this file. */
-const leftoversFile = (stack: string): string => path.join(cloudFolder(stack), "leftovers.json");
+const leftoversFile = (stack: Stack): string =>
+  path.join(cloudFolder(stack.name), "leftovers.json");
 
-function todaysState(cloud: Cloud, state: State): Pick<Migration, "state" | "stateLines"> {
-  const { stack } = cloud;
-  const before = pulumi(["stack", "export", "--stack", stack]);
+function todaysState(
+  stack: Stack,
+  cloud: Cloud,
+  state: State,
+): Pick<Migration, "state" | "stateLines"> {
+  const before = pulumi(["stack", "export", "--stack", stack.name]);
   const exported = JSON.parse(before) as { deployment: Deployment };
   const noted = fs.existsSync(leftoversFile(stack))
     ? (JSON.parse(fs.readFileSync(leftoversFile(stack), "utf8")) as Pending[])
@@ -95,7 +94,7 @@ function todaysState(cloud: Cloud, state: State): Pick<Migration, "state" | "sta
   const pending = [...(exported.deployment.pending_operations ?? []), ...noted];
   const { deployment, lines } = migrateState(
     { ...exported.deployment, pending_operations: pending },
-    seedRecord(state).seedFingerprints ? {} : recordOfSeed(cloud),
+    seedRecord(state).seedFingerprints ? {} : recordOfSeed(cloud, deployedSecrets(stack, cloud)),
   );
   const after = JSON.stringify({ ...exported, deployment });
   return { state: { before, after }, stateLines: lines };
@@ -104,8 +103,7 @@ function todaysState(cloud: Cloud, state: State): Pick<Migration, "state" | "sta
 /** Pulumi's mark of a secret. An import encrypts it. */
 const SECRET = { "4dabf18193072939515e22adb298388d": "1b47061264138c4ac30d75fd1eb44270" };
 
-function recordOfSeed(cloud: Cloud): Inputs {
-  const secrets = deployedSecrets(cloud);
+function recordOfSeed(cloud: Cloud, secrets: StackSecrets): Inputs {
   return {
     seedFingerprints: seedFingerprints(cloud, secrets),
     keptSecrets: keptSecrets(cloud, secrets),
@@ -114,44 +112,43 @@ function recordOfSeed(cloud: Cloud): Inputs {
 }
 
 /** The stack file's secrets, or those that it has lost. */
-function deployedSecrets(cloud: Cloud): StackSecrets {
-  const { stack } = cloud;
-  const { resources } = readState(stack, { secrets: true });
-  for (const read of [stackSecrets, lastConfigured]) {
-    const secrets = read(stack);
+function deployedSecrets(stack: Stack, cloud: Cloud): StackSecrets {
+  const { resources } = readState(stack.name, { secrets: true });
+  for (const read of [() => stack.secrets(), () => lastConfigured(stack)]) {
+    const secrets = read();
     if (mayComeFrom(cloud, secrets, resources)) return secrets;
   }
   throw new Error(
-    `neither ${openStackFile(stack).name} nor Pulumi's history has the seed of this cloud. Fix: restore the file from git or a backup. If the cloud holds nothing yet, run ./cloud pulumi destroy`,
+    `neither ${stack.file().name} nor Pulumi's history has the seed of this cloud. Fix: restore the file from git or a backup. If the cloud holds nothing yet, run ./cloud pulumi destroy`,
   );
 }
 
 /** Pulumi keeps the configuration of the last update that ended, even of a refused one. */
-function lastConfigured(stack: string): StackSecrets {
+function lastConfigured(stack: Stack): StackSecrets {
   const file = temporaryFile("{}\n");
   try {
-    pulumi(["config", "refresh", "--force", "--stack", stack, "--config-file", file]);
+    pulumi(["config", "refresh", "--force", "--stack", stack.name, "--config-file", file]);
   } catch (error) {
     if ((error as Error).message.includes("no previous deployment")) return {};
     throw error;
   }
-  return stackSecrets(stack, file);
+  return stackSecrets(stack.name, file);
 }
 
 /** If it is interrupted, the next migration does the rest. @returns the folder with the copies. */
-export function applyMigration(stack: string, { file, state }: Migration): string {
-  const copies = path.join(cloudFolder(stack), `before-migrate-${Date.now()}`);
+export function applyMigration(stack: Stack, { file, state }: Migration): string {
+  const copies = path.join(cloudFolder(stack.name), `before-migrate-${Date.now()}`);
   fs.mkdirSync(copies, { recursive: true, mode: 0o700 });
   writePrivate(path.join(copies, path.basename(file.name)), file.before);
   if (state) writePrivate(path.join(copies, "state.json"), state.before);
-  if (state && pulumi(["stack", "export", "--stack", stack]) !== state.before)
+  if (state && pulumi(["stack", "export", "--stack", stack.name]) !== state.before)
     throw new Error("the state has changed meanwhile. Fix: run the command again");
   if (file.after !== file.before)
     withFileLock(() => {
       writeProjectFile(file.name, file.after, file.before);
     });
   if (state) {
-    pulumi(["stack", "import", "--stack", stack], state.after);
+    pulumi(["stack", "import", "--stack", stack.name], state.after);
     fs.rmSync(leftoversFile(stack), { force: true });
   }
   return copies;

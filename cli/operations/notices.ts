@@ -8,8 +8,8 @@ import { unverifiedLine } from "../../components/guards/bmc-trust";
 import type { Health } from "../../components/guards/health";
 import { lacksAlerts, lacksBackups } from "../../components/guards/rules";
 import { valueAt } from "../../components/config/tree";
-import { stackSource } from "../project/stack";
 import { shortened } from "../../components/guards/health-table";
+import { Stack } from "../project/open";
 
 /** What `status` begins with. None of it is a failed check: a full disk or a user's stuck request must not hold up an `up`. */
 
@@ -74,7 +74,7 @@ async function hostNotices(
 }
 
 function stackNotices(cloud: Cloud): Notice[] {
-  const { backend, hosts, security, stack } = cloud;
+  const { backend, hosts, security } = cloud;
   const gaps = [
     lacksBackups(cloud) &&
       "the cloud has no backups. Fix: set backup.repository (docs/backup.md), or backup to none",
@@ -82,7 +82,7 @@ function stackNotices(cloud: Cloud): Notice[] {
       "no person gets alerts. Fix: add monitoring.receivers (docs/monitoring.md), or set it to none",
     backend !== "lab" &&
       security.tls === "off" &&
-      valueAt(stackSource(stack).raw, ["security", "tls"]) === undefined &&
+      valueAt(Stack.of(cloud).source().raw, ["security", "tls"]) === undefined &&
       "the hosts send tokens and SQL in clear text. Fix: move to TLS (docs/security.md), or set security.tls to off",
   ];
   const unverified = unverifiedLine(hosts);

@@ -8,9 +8,9 @@ import { unbundled } from "../../plan/bundles";
 import { documentOf, failure, parsePlan, type Plan } from "../../plan/plan";
 import { compare } from "../../plan/report/compare";
 import { isRefused, LEAST_LIMIT, report, type ReportOptions } from "../../plan/report/markdown";
+import type { Stack } from "../project/open";
 import { readPlan } from "../project/plan-file";
 import { planned, withoutFolders } from "../project/room";
-import { stackCloud } from "../project/stack";
 import { newCloudRefusals, refusalsSince, secretRefusals } from "./verdict";
 import { ROOT } from "../../components/util/paths";
 import { runPulumi } from "../../components/core/pulumi";
@@ -22,13 +22,13 @@ import { withConfiguration } from "../../plan/report/options";
  * or host.
  * @returns Whether `up` refuses the change.
  */
-export async function writeReport(stack: string, options: Options): Promise<boolean> {
+export async function writeReport(stack: Stack, options: Options): Promise<boolean> {
   const { limit, output } = options;
   try {
     if (limit !== undefined && limit < LEAST_LIMIT)
       throw new Error(`--limit: expected at least ${LEAST_LIMIT} bytes, got ${limit}`);
     const { plan, ...rest } = await planOf(stack, options);
-    const text = report(plan, { stack, limit, ...rest });
+    const text = report(plan, { stack: stack.name, limit, ...rest });
     if (output === undefined) process.stdout.write(text);
     else fs.writeFileSync(output, text);
     return isRefused(plan, rest);
@@ -37,7 +37,7 @@ export async function writeReport(stack: string, options: Options): Promise<bool
     const { message } = error as Error;
     const verdict = isRefusal(message) ? "`up` refuses this change" : "the preview failed";
     const reason = message.replaceAll(/^/gm, "    ");
-    if (output) fs.writeFileSync(output, `## \`${stack}\`: ${verdict}\n\n${reason}\n`);
+    if (output) fs.writeFileSync(output, `## \`${stack.name}\`: ${verdict}\n\n${reason}\n`);
     throw error;
   }
 }
@@ -53,10 +53,10 @@ type Planned = Pick<ReportOptions, "catalogue" | "notes" | "refusals" | "violati
   readonly plan: Plan;
 };
 
-async function planOf(stack: string, options: Options): Promise<Planned> {
+async function planOf(stack: Stack, options: Options): Promise<Planned> {
   const { notes, plan, refusals } = await chosenPlan(stack, options);
   // The rules need the stack's file too.
-  if (plan.steps.some(({ urn }) => !urn.startsWith(`urn:pulumi:${stack}::`)))
+  if (plan.steps.some(({ urn }) => !urn.startsWith(`urn:pulumi:${stack.name}::`)))
     return {
       plan,
       catalogue: BUILT_IN,
@@ -64,7 +64,7 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
         "The policies were not checked: the plan is of another stack. Name it with `--stack`.",
       ],
     };
-  const cloud = stackCloud(stack);
+  const cloud = stack.cloud();
   const documents = unbundled(plan).steps.flatMap(({ newState }) => documentOf(newState) ?? []);
   return {
     plan: options.base ? plan : withConfiguration(plan, configurationOf(cloud)),
@@ -76,7 +76,7 @@ async function planOf(stack: string, options: Options): Promise<Planned> {
 }
 
 async function chosenPlan(
-  stack: string,
+  stack: Stack,
   { base, plan }: Options,
 ): Promise<{ plan: Plan; notes: string[]; refusals?: (cloud: Cloud) => string[] }> {
   if (plan === undefined) return base === undefined ? sinceLastUp(stack) : between(stack, base);
@@ -85,9 +85,9 @@ async function chosenPlan(
   return { plan: await readPlan(plan), notes: [] };
 }
 
-async function sinceLastUp(stack: string) {
+async function sinceLastUp(stack: Stack) {
   // The report lists broken rules itself.
-  const command = ["preview", "--stack", stack, "--json", "--show-sames"];
+  const command = ["preview", "--stack", stack.name, "--json", "--show-sames"];
   const outcome = await runPulumi(command, { env: skipping("policies") });
   if (outcome.status !== 0) throw new Error(withoutFolders(failure(outcome), ROOT));
   return {
@@ -96,16 +96,16 @@ async function sinceLastUp(stack: string) {
   };
 }
 
-export async function between(stack: string, base: string) {
+export async function between(stack: Stack, base: string) {
   needCheckout(base);
-  const after = await planned(ROOT, stack);
-  if (!fs.existsSync(path.join(base, `Pulumi.${stack}.yaml`)))
+  const after = await planned(ROOT, stack.name);
+  if (!fs.existsSync(path.join(base, `Pulumi.${stack.name}.yaml`)))
     return {
       plan: after.plan,
       notes: ["The base has no such stack: all of it is new."],
       refusals: newCloudRefusals,
     };
-  const before = await planned(base, stack);
+  const before = await planned(base, stack.name);
   return {
     plan: compare(before, after),
     refusals: (cloud: Cloud): string[] => refusalsSince(before, cloud, after),

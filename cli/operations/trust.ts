@@ -7,9 +7,8 @@ import { withSshConfig } from "../../components/guards/precheck/gather";
 import { answerSeconds } from "../../components/hosts/fencing";
 import { columns, plural, printable } from "../../components/util/text";
 import { COULD_NOT_RUN, FOUND_PROBLEM, forThisStack } from "../outcome";
-import { openStack } from "../project/engine";
-import { cloudBeforeTls } from "../project/stack";
-import { applyEdit, planHostEdit } from "../project/stack-edit";
+import type { Stack } from "../project/open";
+import { applyEdit } from "../project/stack-edit";
 import { checkedSecrets } from "../project/state";
 import { announce, confirm, knownHost } from "../terminal";
 
@@ -33,14 +32,14 @@ export function fingerprintOf(
 }
 
 /** @returns The file that has it. */
-export function pin(stack: string, { name }: HostConfig, fingerprint: string): string {
-  return applyEdit(() => planHostEdit(stack, name, ["bmc", "fingerprint"], fingerprint)).file;
+export function pin(stack: Stack, { name }: HostConfig, fingerprint: string): string {
+  return applyEdit(() => stack.planHostEdit(name, ["bmc", "fingerprint"], fingerprint)).file;
 }
 
 /** `./cloud host trust`. Without names, it replaces no fingerprint. */
-export async function trust(stack: string, names: readonly string[], yes = false): Promise<number> {
-  const state = await openStack(stack);
-  const { cloud } = cloudBeforeTls(stack);
+export async function trust(stack: Stack, names: readonly string[], yes = false): Promise<number> {
+  const state = await stack.lastUpdate();
+  const { cloud } = stack.cloudBeforeTls();
   announce(cloud);
   const hosts =
     names.length > 0
@@ -52,7 +51,7 @@ export async function trust(stack: string, names: readonly string[], yes = false
       `${other.name} has no BMC with Redfish, and so no certificate. Fix: leave it out`,
     );
   // Without a seed, no host has the stack's key, and this machine asks.
-  const keys = access(cloud, { seed: randomUUID(), ...checkedSecrets(stack, state) });
+  const keys = access(cloud, { seed: randomUUID(), ...checkedSecrets(stack.name, state) });
   const answers = await withSshConfig(cloud, keys, async (config) => {
     if (hosts.length === 0) return [];
     const asker = await askerWith(
@@ -93,7 +92,9 @@ export async function trust(stack: string, names: readonly string[], yes = false
     return COULD_NOT_RUN;
   const files = new Set(found.map(({ host, shown }) => pin(stack, host, shown)));
   console.log(
-    forThisStack(`Commit ${[...files].join(", ")}. For fencing to use it: ./cloud up -s ${stack}`),
+    forThisStack(
+      `Commit ${[...files].join(", ")}. For fencing to use it: ./cloud up -s ${stack.name}`,
+    ),
   );
   return code;
 }

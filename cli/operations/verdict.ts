@@ -7,7 +7,7 @@ import { changeRefusals } from "../../components/guards/verdict";
 import { machineLoss } from "../../components/hosts/libvirt";
 import { BLINDED, UNKNOWN } from "../../plan/plan";
 import type { Planned } from "../../plan/report/compare";
-import { openStackFile } from "../project/stack-file";
+import { Stack } from "../project/open";
 
 /** What `up` would refuse, for the commands that have no state and no passphrase. They ask the program's own guards. */
 
@@ -19,7 +19,7 @@ export function newCloudRefusals(cloud: Cloud): string[] {
 }
 
 export function secretRefusals(cloud: Cloud): readonly string[] {
-  const { content, options } = openStackFile(cloud.stack);
+  const { content, options } = Stack.of(cloud).file();
   // A Pulumi environment may have them.
   if (content.environment) return [];
   return missingPasswords(cloud, cloud, isMap(options.secrets) ? options.secrets : {})?.lines ?? [];

@@ -4,25 +4,12 @@ import * as path from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import type { EngineEvent } from "@pulumi/pulumi/automation";
 import { pulumi, runPulumi, withFix } from "../../components/core/pulumi";
-import type { State } from "../../components/core/state";
-import { type KnownHost, knownHosts } from "../../components/guards/host-life";
 import { interrupted, isRefusal } from "../../components/guards/messages";
 import { Problem } from "../outcome";
 import type { Progress } from "../progress";
-import { unlock } from "./backend";
-import { viewState } from "./state";
 import { discard, privateFolder } from "../../components/util/files";
 
 /** Pulumi's engine on a stack, with the progress view. */
-
-/** What a stack's last update left. Creates nothing, and frees the stack of what a killed pulumi left. */
-export async function openStack(
-  name: string,
-): Promise<State & { readonly known: readonly KnownHost[] }> {
-  await unlock(name);
-  const state = viewState(name);
-  return { ...state, known: knownHosts(state.resources) };
-}
 
 /** Pulumi warns of an interrupted operation in every run, even after a later one has done it. An import forgets them. */
 export function forgetPending(stack: string): void {

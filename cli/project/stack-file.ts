@@ -55,7 +55,7 @@ export function openStackFile(stack: string): StackFile {
   const file = readStackFile(BUILT_IN, ROOT, namesOf(stack), programArguments.has(stack));
   if (file) return file;
   throw new Error(
-    `the stack ${stack} has no file ${stackFileName(ROOT, stack)}. Fix: write it, or name another stack: -s dev`,
+    `the stack ${stack} has no file ${stackFileName(ROOT, stack)}. Fix: write it, or name another stack with -s`,
   );
 }
 

@@ -29,6 +29,7 @@ import { eventsOf } from "../../plan/report/events";
 import { type Options, parsedCloud, readStackFile } from "../fixtures/config/fixtures";
 import { type Planned, planOf, stepsOf } from "./support/plan";
 import { filesOn } from "./support/rendered";
+import { Stack } from "../../cli/project/open";
 
 // A site's own steps, services and rules. The scenario extensions deploys the examples.
 
@@ -75,7 +76,9 @@ const step = (more = "", name = "own"): string =>
 const withStep = (more: string, name?: string): string => defining(`steps: [${step(more, name)}]`);
 
 function errorsOf(options: Options): readonly string[] {
-  const result = checked("five", () => withFiles(BUILT_IN, { ...plain, ...options }, PACKAGE));
+  const result = checked(new Stack("five"), () =>
+    withFiles(BUILT_IN, { ...plain, ...options }, PACKAGE),
+  );
   return result instanceof ConfigError ? result.lines : [];
 }
 

@@ -11,6 +11,7 @@ import { between, writeReport } from "../../cli/operations/report";
 import { changesOf } from "../../plan/report/changes";
 import { eventsOf, isFor } from "../../plan/report/events";
 import { LEAST_LIMIT, report } from "../../plan/report/markdown";
+import { Stack } from "../../cli/project/open";
 import { withoutSecrets } from "../../cli/project/room";
 import { code, fenced, html, unifiedDiff } from "../../plan/report/text";
 import { type Options, parsedCloud, readStackFile, set } from "../fixtures/config/fixtures";
@@ -703,7 +704,7 @@ test("broken rules stand in the report, mandatory ones first", (t) => {
 test("a report that can't be written says so in its place", async (t) => {
   const folder = temporaryFolder(t);
   const output = path.join(folder, "report.md");
-  await t.throwsAsync(writeReport("dev", { base: folder, output }));
+  await t.throwsAsync(writeReport(new Stack("dev"), { base: folder, output }));
   t.regex(fs.readFileSync(output, "utf8"), /^## `dev`: the preview failed\n\n {4}\S/);
 });
 

@@ -5,8 +5,9 @@ import { type Path, withValue } from "../../../components/config/tree";
 import { BUILT_IN } from "../../../components/services";
 import { ROOT } from "../../../components/util/paths";
 import { pulumi } from "../../../components/core/pulumi";
+import type { Stack } from "../../project/open";
 import { editableStack } from "../../project/stack";
-import { applyEdit, planEdit } from "../../project/stack-edit";
+import { applyEdit } from "../../project/stack-edit";
 import { keyFor, throughCopy } from "../../project/stack-write";
 import { ensureStack } from "../../project/state";
 import { checked } from "./check";
@@ -17,7 +18,7 @@ import { rawOptions } from "../../project/stack-file";
 /** `config set` and `config unset`: check first, then write. */
 
 export async function setOption(
-  stack: string,
+  stack: Stack,
   option: Path,
   given?: string,
   secret = false,
@@ -39,20 +40,20 @@ export async function setOption(
     return;
   }
   applyEdit(() => {
-    const edit = planEdit(stack, option, typedValue(current.catalogue, option, text));
+    const edit = stack.planEdit(option, typedValue(current.catalogue, option, text));
     review(stack, edit.source, (mistake) => isAbout(mistake, option));
     return edit;
   });
 }
 
-export function unsetOption(stack: string, option: Path): void {
+export function unsetOption(stack: Stack, option: Path): void {
   const name = formatPath(option);
   if (name === "seed")
     throw new Error(
       "seed: all passwords and keys of the cloud are derived from it. Fix: if the stack has no cloud, delete it in an editor",
     );
   applyEdit(() => {
-    const edit = planEdit(stack, option, undefined);
+    const edit = stack.planEdit(option, undefined);
     if (edit.before === edit.after) {
       refuseUnknown(option, edit.source);
       console.error(`${edit.file} doesn't set ${name}`);
@@ -66,16 +67,16 @@ export function unsetOption(stack: string, option: Path): void {
   });
 }
 
-function setSecret(stack: string, option: Path, text: string): void {
+function setSecret(stack: Stack, option: Path, text: string): void {
   const [block = "", ...rest] = option.map(String);
-  const key = keyFor(editableStack(stack, block), block);
-  const options = withValue(withoutSecretOptions(rawOptions(stack).options), option, text);
+  const key = keyFor(editableStack(stack.name, block), block);
+  const options = withValue(withoutSecretOptions(rawOptions(stack.name).options), option, text);
   review(stack, withFiles(BUILT_IN, options, ROOT), (mistake) => isAbout(mistake, option));
   // The first command on a new stack can be this one.
-  ensureStack(stack);
-  throughCopy(stack, (place) => {
+  ensureStack(stack.name);
+  throughCopy(stack.name, (place) => {
     pulumi(
-      ["config", "set", "--stack", stack, "--secret", "--path", [key, ...rest].join(".")],
+      ["config", "set", "--stack", stack.name, "--secret", "--path", [key, ...rest].join(".")],
       `${text}\n`,
       place,
     );
@@ -83,8 +84,8 @@ function setSecret(stack: string, option: Path, text: string): void {
 }
 
 /** Also if it has mistakes: the change may be what corrects them. */
-function currentSource(stack: string): Source {
-  return withFiles(BUILT_IN, withoutSecretOptions(rawOptions(stack).options), ROOT);
+function currentSource(stack: Stack): Source {
+  return withFiles(BUILT_IN, withoutSecretOptions(rawOptions(stack.name).options), ROOT);
 }
 
 function isAbout({ path, unfinished }: Mistake, option: Path): boolean {
@@ -97,7 +98,7 @@ function isAbout({ path, unfinished }: Mistake, option: Path): boolean {
 }
 
 /** Refuses mistakes of the changed option. Others are warnings, because a change of several options takes several commands. */
-function review(stack: string, source: Source, refuses: (mistake: Mistake) => boolean): void {
+function review(stack: Stack, source: Source, refuses: (mistake: Mistake) => boolean): void {
   const result = checked(stack, () => source);
   if (!(result instanceof ConfigError)) {
     for (const line of result.warnings) console.error(`warning: ${line}`);

@@ -7,8 +7,8 @@ import { refuseUnusedOptions } from "../../../components/core/options";
 import type { Host } from "../../../components/core/host";
 import { stackFirstValues } from "../../project/first-values";
 import { FILL_IN, openMarks } from "../../project/marks";
-import { stackSource } from "../../project/stack";
-import { namesOf, openStackFile, projectText } from "../../project/stack-file";
+import type { Stack } from "../../project/open";
+import { namesOf, projectText } from "../../project/stack-file";
 import { byNetwork } from "../../../components/config/layout";
 import { refuseBrokenSteps } from "../../../components/engine/extension-steps";
 import { Order } from "../../../components/engine/order";
@@ -20,11 +20,11 @@ import { newCloudRefusals, secretRefusals } from "../verdict";
 import { Secrets } from "../../../components/secrets";
 
 /** What the program would make of these options, or its error. It needs no Pulumi, state, secret or host. */
-export function checked(stack: string, source: () => Source): Resolved | ConfigError {
+export function checked(stack: Stack, source: () => Source): Resolved | ConfigError {
   try {
     const given = source();
-    const firstValues = stackFirstValues(stack, given.raw);
-    const resolved = resolveSource({ ...given, firstValues }, namesOf(stack));
+    const firstValues = stackFirstValues(stack.name, given.raw);
+    const resolved = resolveSource({ ...given, firstValues }, namesOf(stack.name));
     checkSteps(resolved.cloud);
     return resolved;
   } catch (error) {
@@ -34,11 +34,11 @@ export function checked(stack: string, source: () => Source): Resolved | ConfigE
 }
 
 /** The same for the stack's files, which must have no open mark of `init`. */
-export function checkedFiles(stack: string): Resolved | ConfigError {
+export function checkedFiles(stack: Stack): Resolved | ConfigError {
   let source: Source | undefined;
-  const result = checked(stack, () => (source = stackSource(stack)));
+  const result = checked(stack, () => (source = stack.source()));
   if (!source || source.unreadable) return result;
-  const marks = [openStackFile(stack).name, ...(source.file ? [source.file] : [])].flatMap((file) =>
+  const marks = [stack.file().name, ...(source.file ? [source.file] : [])].flatMap((file) =>
     openMarks(projectText(file), file),
   );
   if (marks.length === 0) return result;
@@ -46,7 +46,7 @@ export function checkedFiles(stack: string): Resolved | ConfigError {
   const others = (result instanceof ConfigError ? result.mistakes : []).filter(
     ({ path }) => !marks.some((mark) => mark.path === path && mark.what.startsWith(FILL_IN)),
   );
-  return new ConfigError(namesOf(stack), [...marks, ...others], source.file);
+  return new ConfigError(namesOf(stack.name), [...marks, ...others], source.file);
 }
 
 /** The rules' findings, and what else `up` would refuse of a sound configuration. */

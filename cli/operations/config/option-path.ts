@@ -5,12 +5,13 @@ import { optionOf, ownOptions } from "../../../components/config/namespace";
 import { jsonSchema, keysOf, schemaAt } from "../../../components/config/schema";
 import { respellKey } from "../../../components/config/spelling";
 import { type Path, valueAt } from "../../../components/config/tree";
-import { namesOf, openStackFile } from "../../project/stack-file";
+import type { Stack } from "../../project/open";
+import { namesOf } from "../../project/stack-file";
 
 /** An option on the command line, as Pulumi's `--path` takes it: `hosts[3].id`, `config["nova.conf"].DEFAULT.debug`. */
 
 /** @returns Undefined for a key that names another namespace, such as `pulumi:tags`. */
-export function optionPath(stack: string, text: string): Path | undefined {
+export function optionPath(stack: Stack, text: string): Path | undefined {
   const parts = [...text.matchAll(/\.?\[(\d+)\]|\.?\["([^"]+)"\]|(?:^|\.)([^.[\]]+)/gy)];
   if (parts.map(([part]) => part).join("") !== text || text === "")
     throw new Error(
@@ -18,9 +19,9 @@ export function optionPath(stack: string, text: string): Path | undefined {
     );
   const [first, ...rest] = parts.map(([, index, quoted, name]) => quoted ?? name ?? Number(index));
   const key = String(first);
-  const { site } = openStackFile(stack);
+  const { site } = stack.file();
   // Refuses a misspelt namespace.
-  ownOptions({ [key]: null }, namesOf(stack), site);
+  ownOptions({ [key]: null }, namesOf(stack.name), site);
   const name = key.includes(":") ? optionOf(key, site) : key;
   if (name === undefined) return undefined;
   return rest.reduce<Path>(

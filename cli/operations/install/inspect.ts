@@ -1,8 +1,8 @@
 import type { HostConfig } from "../../../components/config";
 import type { Path } from "../../../components/config/tree";
 import { columns, plural, printable } from "../../../components/util/text";
-import { applyEdit, planHostEdit } from "../../project/stack-edit";
-import { programArguments } from "../../project/stack-file";
+import type { Stack } from "../../project/open";
+import { applyEdit } from "../../project/stack-edit";
 import { confirm, knownHost } from "../../terminal";
 import { type Facts, gib } from "./facts";
 import type { InstallOptions } from "./install";
@@ -13,7 +13,7 @@ import { forEach, needInstallOption, Session } from "./session";
 
 /** @returns false if the operator said no. */
 export async function inspect(
-  stack: string,
+  stack: Stack,
   names: readonly string[],
   { all, serve, yes }: InstallOptions,
 ): Promise<boolean> {
@@ -60,9 +60,9 @@ export async function inspect(
     console.log(partsText(facts));
     for (const [option, value] of missingOptions(host, facts)) {
       const shown = `${option.join(".")} of ${host.name} to ${JSON.stringify(value)}`;
-      if (programArguments.has(stack)) console.log(`Set ${shown} in your program.`);
+      if (stack.isInCode) console.log(`Set ${shown} in your program.`);
       else {
-        const { file } = applyEdit(() => planHostEdit(stack, host.name, option, value));
+        const { file } = applyEdit(() => stack.planHostEdit(host.name, option, value));
         console.log(`CHECK in ${file}: set ${shown}`);
       }
     }

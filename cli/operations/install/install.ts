@@ -8,7 +8,8 @@ import { storageObjections } from "../../../components/guards/storage-life";
 import { plainPublicKey, plainSecret } from "../../../components/secrets";
 import { tar } from "../../../components/util/tar";
 import { columns, plural, printable } from "../../../components/util/text";
-import { applyEdit, planHostEdit } from "../../project/stack-edit";
+import { Stack } from "../../project/open";
+import { applyEdit } from "../../project/stack-edit";
 import { ask, confirm, knownHost } from "../../terminal";
 import type { Disk, Facts } from "./facts";
 import { INSTALLED, systemFiles } from "./files";
@@ -28,7 +29,7 @@ export interface InstallOptions {
 
 /** @returns false if the operator said no. */
 export async function install(
-  stack: string,
+  stack: Stack,
   names: readonly string[],
   options: InstallOptions,
 ): Promise<boolean> {
@@ -181,7 +182,7 @@ async function write(
     privateKey: plainSecret(cloud, secrets, secret),
     publicKey: plainPublicKey(cloud, secrets, secret),
   };
-  forgetOwnKey(cloud.stack, host);
+  forgetOwnKey(Stack.of(cloud), host);
   session.say(host, `erases ${disks.join(" and ")}${disks.length > 1 ? ", for a mirror" : ""}`);
   await installer.write(["clock", String(Math.round(Date.now() / 1000))]);
   await installer.write(["erase", ...disks]);
@@ -200,9 +201,9 @@ async function write(
 }
 
 /** The system that its operator installed had a key of its own. The new one gets its key from the seed. */
-function forgetOwnKey(stack: string, { name, ssh }: HostConfig): void {
+function forgetOwnKey(stack: Stack, { name, ssh }: HostConfig): void {
   if (ssh.hostKey === undefined) return;
-  const { file } = applyEdit(() => planHostEdit(stack, name, ["ssh", "hostKey"], undefined));
+  const { file } = applyEdit(() => stack.planHostEdit(name, ["ssh", "hostKey"], undefined));
   console.log(`removed the former host key of ${name} from ${file}`);
 }
 

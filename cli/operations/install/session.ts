@@ -13,9 +13,7 @@ import { isUnverified } from "../../../components/guards/bmc-trust";
 import { answerSeconds } from "../../../components/hosts/fencing";
 import type { KnownHost } from "../../../components/guards/host-life";
 import { printable } from "../../../components/util/text";
-import { openStack } from "../../project/engine";
-import { cloudBeforeTls } from "../../project/stack";
-import { checkedSecrets, ensureSeed, stackSecrets } from "../../project/state";
+import { Stack } from "../../project/open";
 import { useTimeFactor } from "../../../components/core/time";
 import { announce } from "../../terminal";
 import { Logins } from "../logins";
@@ -65,16 +63,16 @@ export class Session {
     return this.known.some(({ name, rebuild }) => name === host.name && rebuild >= host.rebuild);
   }
 
-  static async open(stack: string): Promise<Session> {
-    const state = await openStack(stack);
+  static async open(stack: Stack): Promise<Session> {
+    const state = await stack.lastUpdate();
     // Hosts are installed before there is a certificate.
-    const { cloud } = cloudBeforeTls(stack);
+    const { cloud } = stack.cloudBeforeTls();
     useTimeFactor(cloud);
     announce(cloud);
     if (cloud.backend !== "inventory")
-      throw new Error(`this is for bare metal; the hosts of ${stack} are made by ./cloud up`);
-    if (stackSecrets(stack).seed === undefined) ensureSeed(stack, state);
-    return new Session(cloud, checkedSecrets(stack, state), state.known);
+      throw new Error(`this is for bare metal; the hosts of ${stack.name} are made by ./cloud up`);
+    if (stack.secrets().seed === undefined) stack.ensureSeed(state);
+    return new Session(cloud, stack.checkedSecrets(state), state.known);
   }
 
   /** A line of progress. */
@@ -130,7 +128,7 @@ export class Session {
     const fingerprint = await fingerprintOf(host.bmc!, answerSeconds(this.cloud));
     this.say(
       host,
-      `pinned its BMC's certificate in ${pin(this.cloud.stack, host, fingerprint)}: ${fingerprint}`,
+      `pinned its BMC's certificate in ${pin(Stack.of(this.cloud), host, fingerprint)}: ${fingerprint}`,
     );
     return { ...host.bmc!, fingerprint };
   }

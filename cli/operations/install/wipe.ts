@@ -4,6 +4,7 @@ import { noteWipe } from "../../../components/procedures/note-exposures";
 import { ask, knownHost } from "../../terminal";
 import { diskAt, missingDisk } from "./judge";
 import { forEach, needInstallOption, Session } from "./session";
+import type { Stack } from "../../project/open";
 
 /** `./cloud host wipe`: a host that the cloud doesn't need is as empty as it came. */
 
@@ -14,7 +15,7 @@ export interface WipeOptions {
 
 /** @returns false if the operator said no. */
 export async function wipe(
-  stack: string,
+  stack: Stack,
   name: string,
   { serve, yes }: WipeOptions,
 ): Promise<boolean> {
@@ -69,7 +70,7 @@ export async function wipe(
 }
 
 /** `./cloud host wipe --done`. Of a host in service, it means the disks that were replaced. */
-export async function noteErased(stack: string, given: string): Promise<number> {
+export async function noteErased(stack: Stack, given: string): Promise<number> {
   const { cloud, known } = await Session.open(stack);
   const name = shortName(given);
   const leaving = known.find(

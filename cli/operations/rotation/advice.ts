@@ -10,7 +10,7 @@ import {
   stepRefusals,
 } from "../../../components/guards/security";
 import { plainPublicKey } from "../../../components/secrets";
-import { stackSecrets } from "../../project/state";
+import { Stack } from "../../project/open";
 import { hasOwnCeph } from "./servers";
 
 /** What the operator has to know before, during and after a rotation. */
@@ -52,7 +52,7 @@ export function warningOf(cloud: Cloud): string {
 function othersWithKeys(cloud: Cloud): [who: string, secret: string][] {
   const all: [unknown, string, string][] = [
     [
-      cloud.inventory.bastion && stackSecrets(cloud.stack).sshPrivateKey === undefined,
+      cloud.inventory.bastion && Stack.of(cloud).secrets().sshPrivateKey === undefined,
       "the bastion",
       "ssh-deployer",
     ],
@@ -65,12 +65,12 @@ function othersWithKeys(cloud: Cloud): [who: string, secret: string][] {
 export function keysForOthers(cloud: Cloud): string[] {
   return othersWithKeys(cloud).map(
     ([who, name]) =>
-      `Add to authorized_keys on ${who}: ${plainPublicKey(cloud, stackSecrets(cloud.stack), OTHER + name)}`,
+      `Add to authorized_keys on ${who}: ${plainPublicKey(cloud, Stack.of(cloud).secrets(), OTHER + name)}`,
   );
 }
 
 export function leftToOperator(cloud: Cloud): string[] {
-  const { secrets = {}, sshPrivateKey } = stackSecrets(cloud.stack);
+  const { secrets = {}, sshPrivateKey } = Stack.of(cloud).secrets();
   const own = [...Object.keys(secrets), ...(sshPrivateKey ? ["sshPrivateKey"] : [])];
   return [
     ...othersWithKeys(cloud).map(([who]) => `Remove the old key from authorized_keys on ${who}.`),

@@ -4,14 +4,15 @@ import { type Options, withValue } from "../../../components/config/tree";
 import { NAMESPACE } from "../../../components/util/paths";
 import { pulumi } from "../../../components/core/pulumi";
 import { certificateKey } from "../../../components/guards/certificate";
+import { Stack } from "../../project/open";
 import { changeStackFile, keyFor, throughCopy } from "../../project/stack-write";
-import { createSeed, stackSecrets } from "../../project/state";
+import { createSeed } from "../../project/state";
 
 /** What a rotation writes into the stack file. */
 
 export function addNextSeed(cloud: Cloud): void {
   const { stack, tls } = cloud;
-  const secrets = stackSecrets(stack);
+  const secrets = Stack.of(cloud).secrets();
   throughCopy(stack, (place) => {
     // Only its CA can move the public certificate to another key.
     if (tls && secrets.tlsPrivateKey === undefined)
@@ -25,8 +26,9 @@ export function addNextSeed(cloud: Cloud): void {
 }
 
 /** In one write, so that the seed and its number never disagree. */
-export function promoteSeed({ security, stack }: Cloud): void {
-  write(stack, (options) => {
+export function promoteSeed(cloud: Cloud): void {
+  const { security } = cloud;
+  write(Stack.of(cloud), (options) => {
     const raised = withValue(decoded(options.security), ["generation"], security.generation + 1);
     return {
       security: withValue(raised, ["rotation"], undefined),
@@ -35,12 +37,12 @@ export function promoteSeed({ security, stack }: Cloud): void {
   });
 }
 
-export function forgetNextSeed(stack: string): void {
+export function forgetNextSeed(stack: Stack): void {
   write(stack, () => ({ nextSeed: undefined }));
 }
 
-function write(stack: string, changed: (options: Options) => Options): void {
-  changeStackFile(stack, (file) =>
+function write(stack: Stack, changed: (options: Options) => Options): void {
+  changeStackFile(stack.name, (file) =>
     Object.entries(changed(file.options)).reduce(
       (all, [name, value]) => withValue(all, ["config", keyFor(file, name)], value),
       file.content,
