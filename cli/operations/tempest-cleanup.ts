@@ -66,7 +66,7 @@ async function removeOwned(api: OpenStack, isOfTests: (thing: Thing) => boolean)
   await api.removeAll("network", "/v2.0/floatingips", "floatingips", isOfTests);
   const routers = await api.get<Thing[]>("network", "/v2.0/routers", "routers");
   for (const { id } of routers.filter(isOfTests)) await detach(api, id);
-  // A cloud of an earlier version has none.
+  // A cloud of 0.4.0 or before has none.
   await ignoring(404, async () => {
     await api.ask("GET", "network", "/v2.0/extensions/trunk");
     await api.removeAll("network", "/v2.0/trunks", "trunks", isOfTests);

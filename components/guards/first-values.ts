@@ -35,7 +35,7 @@ export function firstValues(state: State, options: Options): FirstValues {
   const given = process.env[FIRST_VALUES];
   const recorded = recordedValues(state);
   if (!recorded) return given ? (JSON.parse(given) as FirstValues) : newCloudValues(options);
-  // An earlier version recorded an end of the certificates, which would stop the cloud.
+  // Version 0.5.0 recorded an end of the certificates, which would stop the cloud.
   const values = withValue(recorded, ["security.certificatesUntil"], undefined);
   return Object.keys(values).length > 0 ? values : OLDEST_VALUES;
 }
