@@ -6,10 +6,10 @@ import { previewPlan } from "../../cli/operations/drift/repair";
 import { PACKAGE } from "../../components/util/paths";
 import { CLOUD } from "../../components/core/state";
 import { password } from "../../components/secrets";
-import { nameOf, parsePlan } from "../../plan/plan";
+import { nameOf, parsePlan, type PlanStep } from "../../plan/plan";
 import { optionsOf, SEED } from "../fixtures/config/fixtures";
 import { losses, preview } from "./released/judge";
-import { differences, fixedSteps, LAST_RELEASE, RENEWED, withoutHosts } from "./released/last";
+import { differences, digests, LAST_RELEASE, onlyFixedSteps, RENEWED } from "./released/last";
 import { readRecording, type Recording, Site, STACK, STACK_FILE } from "./released/site";
 
 // The real engine previews the current code against the states that releases left. To add a release, see released/record.ts.
@@ -48,10 +48,8 @@ for (const [commit, harmless] of Object.entries(RELEASES)) {
 for (const backend of ["lab", "libvirt", "inventory"]) {
   test.serial(
     `${backend} of ${LAST_RELEASE} keeps its URNs, and only fixed steps change`,
-    async (t) => {
-      const found = differences(await preview(readRecording(`${LAST_RELEASE}-${backend}`)));
-      t.deepEqual(withoutHosts(found), fixedSteps(backend));
-    },
+    onlyFixedSteps,
+    backend,
   );
 }
 
@@ -119,7 +117,8 @@ test.serial("an aliased URN and a changed step, also in a bundle, are refused", 
     .replaceAll(`${CLOUD}::cloud"`, `${CLOUD}::former"`)
     .replaceAll("timeout connect 1s", "timeout connect 2s")
     .replaceAll("metadata_proxy_shared_secret", "former");
-  const found = differences(await preview(JSON.parse(text) as Recording));
+  const previewed = await preview(JSON.parse(text) as Recording);
+  const found = differences(previewed);
   for (const line of [
     `gone urn:pulumi:${STACK}::openstack-ha::${CLOUD}::former`,
     `new urn:pulumi:${STACK}::openstack-ha::${CLOUD}::cloud`,
@@ -127,6 +126,12 @@ test.serial("an aliased URN and a changed step, also in a bundle, are refused", 
     "update neutron-metadata-configure-cmp1 stdin",
   ])
     t.true(found.includes(line), `expected ${line}, got ${found.join(", ")}`);
+
+  // As if this code changed one of those steps further.
+  const steps = JSON.stringify(previewed.steps).replaceAll("connect 1s", "connect 3s");
+  const further = digests({ ...previewed, steps: JSON.parse(steps) as PlanStep[] });
+  const pinned = /^update haproxy-configure stdin .*/m.exec(digests(previewed))![0];
+  t.false(further.includes(pinned));
 });
 
 test.serial("drift can preview the cloud's resources while steps await their bundle", async (t) => {

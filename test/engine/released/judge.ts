@@ -4,7 +4,7 @@ import { isBundle } from "../../../components/core/bundle";
 import { isOlder } from "../../../components/migration/state";
 import { PACKAGE } from "../../../components/util/paths";
 import { unbundled } from "../../../plan/bundles";
-import { type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
+import { BLINDED, type Inputs, nameOf, parsePlan, type PlanStep, QUIET } from "../../../plan/plan";
 import { type Recording, Site } from "./site";
 
 /** What `preview --save-plan` has for a resource. Unlike `--json`, it can show secrets. */
@@ -75,6 +75,22 @@ export function changes({ steps }: Previewed): string[] {
       `${op} ${nameOf(urn)} ${[...(diffReasons ?? [])].sort().join()}`.trim(),
     )
     .sort();
+}
+
+/** For a line of `changes` that updates something: the new values of the inputs that it names. */
+export function newInputs({ saved, steps }: Previewed): (line: string) => string {
+  const planned = new Map(
+    [...steps, ...unbundled({ steps }).steps].map((step) => [nameOf(step.urn), step]),
+  );
+  return (line) => {
+    const [, name, inputs] = line.split(" ") as [string, string, string];
+    const { newState, urn } = planned.get(name)!;
+    const values = inputs.split(",").map((input) => {
+      const value = newState!.inputs![input];
+      return value === BLINDED ? saved[urn]!.goal!.inputDiff.updates![input] : value;
+    });
+    return JSON.stringify(values);
+  };
 }
 
 /** After `./cloud migrate`, for a state that needs it. @throws Error if the preview fails. */

@@ -1,4 +1,8 @@
-import { changes, losses, otherUrns, type Previewed } from "./judge";
+import { createHash } from "node:crypto";
+import type { ExecutionContext } from "ava";
+import { matchFile } from "../../unit/support/snapshots";
+import { changes, losses, newInputs, otherUrns, preview, type Previewed } from "./judge";
+import { readRecording } from "./site";
 
 /** This code has to preview the states of this release with the same URNs, and with no change but those of `EXPECTED` and `fixedSteps`. */
 export const LAST_RELEASE = "d0b33afd";
@@ -76,7 +80,7 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What `withoutHosts` has to give for the `differences` of a recording. */
-export function fixedSteps(recording: string): string[] {
+function fixedSteps(recording: string): string[] {
   // It probes its members at a port that it is given. Without TLS, nothing restarts for that.
   const probe = "ovn-start stdin";
   return [...stepsOf(...FIXED), probe, ...(FIXED_IN[recording] ?? [])]
@@ -84,6 +88,24 @@ export function fixedSteps(recording: string): string[] {
     .sort();
 }
 
-export function withoutHosts(lines: readonly string[]): string[] {
-  return [...new Set(lines.map((line) => line.replace(/^(update \S+)-[a-z]+\d+ /, "$1 ")))].sort();
+const withoutHost = (line: string): string => line.replace(/^(update \S+)-[a-z]+\d+ /, "$1 ");
+
+/** A line for each fixed step, with a digest of what it changes to on all hosts. */
+export function digests(previewed: Previewed): string {
+  const inputsOf = newInputs(previewed);
+  const updates = differences(previewed).filter((line) => line.startsWith("update "));
+  return [...Map.groupBy(updates, withoutHost)]
+    .map(([step, lines]) => {
+      const text = JSON.stringify(lines.map((line) => [line, inputsOf(line)]));
+      return `${step} ${createHash("sha256").update(text).digest("hex").slice(0, 12)}\n`;
+    })
+    .sort()
+    .join("");
+}
+
+/** Only the listed steps change, and only to what the snapshot has: a listed service is no licence for the next change. */
+export async function onlyFixedSteps(t: ExecutionContext, recording: string): Promise<void> {
+  const previewed = await preview(readRecording(`${LAST_RELEASE}-${recording}`));
+  t.deepEqual([...new Set(differences(previewed).map(withoutHost))].sort(), fixedSteps(recording));
+  matchFile(t, `last-release/${recording}.txt`, digests(previewed));
 }
