@@ -3,7 +3,7 @@ import type { ExecutionContext } from "ava";
 import { type Json, OpenStack } from "../../components/access/openstack";
 import { onHost } from "../../components/access/ssh";
 import { hostsWith } from "../../components/config";
-import { type Lab, printed } from "../support/lab";
+import { type Lab, printed, run } from "../support/lab";
 
 /** Removes the optional services of a lab that has Heat, and adds them again. */
 export async function removeAndAddHeat(
@@ -24,6 +24,8 @@ export async function removeAndAddHeat(
   const file = fs.readFileSync(stackFile, "utf8");
 
   await printed("config unset services");
+  const consent = lab.cloud.services.map((name) => `remove services.${name}`);
+  await run("./cloud", ["config", "set", "consent", JSON.stringify(consent)], 300);
   t.regex(await printed("preview --report"), /heat.*stops.*Its data and its account stay/);
   await printed("up --skip-first-server");
   for (const { name: host } of hostsWith(lab.cloud, "controller")) {
