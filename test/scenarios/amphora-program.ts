@@ -1,13 +1,11 @@
 import * as fs from "node:fs";
 import test from "ava";
 import { run } from "../support/lab";
-import { answers, needAmphorae } from "./support/amphora";
+import { answers } from "./support/amphora";
 import { site, until } from "./support/lab";
 import { replaceProgram, up } from "./support/program";
 
-// examples/load-balancer.ts, as the site's program. Adds Barbican, Octavia and amphorae.
-
-test.before(needAmphorae);
+// examples/load-balancer.ts, as the site's program.
 
 const CERTIFICATE =
   "req -x509 -newkey rsa:2048 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt";

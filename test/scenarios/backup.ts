@@ -1,11 +1,8 @@
 import test from "ava";
 import { printed } from "../support/lab";
 import { site, until } from "./support/lab";
-import { needProduction } from "./support/production";
 
-// A backup proves itself, and hosts agree on the time. Adds cmp1, cmp2, monitoring and backups.
-
-test.before(needProduction);
+// A backup proves itself, and hosts agree on the time.
 
 test.serial("a backup proves itself, and status says so", async (t) => {
   t.is(await site.cloud("backup"), 0);

@@ -3,11 +3,9 @@ import type { Json } from "../../components/access/openstack";
 import { hostOf } from "../sites/support/site";
 import { keptServer, moveTo, tenant } from "../support/kept";
 import { power, printed, seconds } from "../support/lab";
-import { need, site, sql, until, untilRecovered, withComputeHosts } from "./support/lab";
+import { site, sql, until, untilRecovered } from "./support/lab";
 
-// A host with only the role compute is drained, rebooted, loses power, and is replaced. Adds cmp1.
-
-test.before(() => need(withComputeHosts(1)));
+// A host with only the role compute is drained, rebooted, loses power, and is replaced.
 
 const runsOn = async (host: string, id: string): Promise<boolean> =>
   (await site.on(host, "virsh list --uuid")).includes(id);

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { extensionsOf } from "../../components/openstack/neutron/extensions";
-import { MACHINE, need, site, until, withServices } from "./support/lab";
+import { MACHINE, site, until } from "./support/lab";
 import {
   beside,
   guests,
@@ -19,9 +19,7 @@ import {
   testImageLocation,
 } from "./support/tenant";
 
-// What a member can do with the defaults: credentials, images, names, limits, a TPM. Adds Barbican.
-
-test.before(() => need(withServices("barbican")));
+// What a member can do with the defaults: credentials, images, names, limits, a TPM.
 
 const BOOT_ID = "cat /proc/sys/kernel/random/boot_id";
 

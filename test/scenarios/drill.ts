@@ -4,23 +4,25 @@ import test from "ava";
 import { stackSecrets } from "../../cli/project/state";
 import { plainSecrets } from "../../components/secrets";
 import { collect } from "../../components/util/process";
-import { keptServer, tenant } from "../support/kept";
 import { printed } from "../support/lab";
-import { CONTROLLERS, site, untilRecovered } from "./support/lab";
-import { listen, received } from "./support/production";
+import { CONTROLLERS, site } from "./support/lab";
+import { addReceivers, received } from "./support/receivers";
 
-// drill fences each controller and migrates a server, and with backups and receivers tries those. support hides all secrets.
+// drill restores a backup, sends an alert, migrates a server and fences each controller. support hides all secrets.
 
 test.serial("a drill needs more than --yes while the cloud has servers", async (t) => {
-  await keptServer(site, await tenant(site));
   const { status, stderr } = await collect("./cloud", ["drill", "--yes"]);
   t.is(status, 2);
   t.regex(stderr, /the cloud has \d+ servers? \(VMs\).*--with-tenants/);
 });
 
-test.serial("the drill passes what the cloud has, and names what it lacks", async (t) => {
-  const { backup, monitoring } = site.lab.cloud;
-  await listen();
+test.serial("the drill names what the cloud lacks", async (t) => {
+  t.is(await site.cloud("drill", "alert", "--yes", "--output", "lacking.md"), 1);
+  t.regex(fs.readFileSync("lacking.md", "utf8"), /^\| Send an alert \| not set up \|/m);
+});
+
+test.serial("the drill passes all its parts", async (t) => {
+  await addReceivers();
   const onOutput = (data: Buffer): void => void process.stderr.write(data);
   const { status } = await collect(
     "./cloud",
@@ -29,22 +31,20 @@ test.serial("the drill passes what the cloud has, and names what it lacks", asyn
   );
   const page = fs.readFileSync("drill.md", "utf8");
   t.log(page);
-  const outcome = (has: unknown): string => (has ? "passed" : "not set up");
   t.deepEqual(
     [...page.matchAll(/^\| ([A-Z].*?) \| (.*?) \|/gm)].map((row) => row.slice(1)),
     [
-      ["Restore a backup", outcome(backup)],
-      ["Send an alert", outcome(monitoring.receivers.length)],
+      ["Restore a backup", "passed"],
+      ["Send an alert", "passed"],
       ["Migrate a server", "passed"],
       ...CONTROLLERS.map((name) => [`Fence ${name}`, "passed"]),
     ],
   );
   t.deepEqual(
     received.filter(({ labels }) => labels.alertname?.startsWith("Drill")).map(({ to }) => to),
-    monitoring.receivers.length > 0 ? ["/people"] : [],
+    ["/people"],
   );
-  t.is(status, page.includes("not set up") ? 1 : 0);
-  await untilRecovered();
+  t.is(status, 0);
 });
 
 test.serial("the archive of support has logs of each host, and no secret", async (t) => {

@@ -1,12 +1,10 @@
 import test from "ava";
 import { readNote, writeNote } from "../sites/support/site";
 import { keptServer, tenant } from "../support/kept";
-import { need, site, withServices } from "./support/lab";
+import { site } from "./support/lab";
 import { cutVipHolder } from "./support/power";
 
-// An encrypted volume has no clear text in Ceph, and outlives a controller's power cut. Adds Barbican.
-
-test.before(() => need(withServices("barbican")));
+// An encrypted volume has no clear text in Ceph, and outlives a controller's power cut.
 
 test.serial("an encrypted volume is LUKS in Ceph, and readable after a power cut", async (t) => {
   const guests = await tenant(site);

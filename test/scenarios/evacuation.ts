@@ -2,9 +2,9 @@ import test from "ava";
 import { type Guest, Guests } from "../../components/access/guests";
 import { eventually, type Json, type OpenStack } from "../../components/access/openstack";
 import { power } from "../support/lab";
-import { hosts, need, site, untilRecovered, withComputeHosts } from "./support/lab";
+import { hosts, site, untilRecovered } from "./support/lab";
 
-// A running and a stopped server outlive the death, the draining and the removal of their host. Adds and removes cmp1.
+// A running and a stopped server outlive the death, the draining and the removal of their host.
 
 const HOST = "OS-EXT-SRV-ATTR:host";
 
@@ -80,7 +80,6 @@ const withState = (state: string): Json => ({
 });
 
 test.before(async () => {
-  await need(withComputeHosts(1));
   api = await site.admin();
   guests = new Guests(api, "compute");
 });
@@ -88,7 +87,6 @@ test.before(async () => {
 test.after.always(async () => {
   await guests.clear();
   guests.close();
-  await need({ "instanceHa.enabled": undefined });
 });
 
 test.serial(

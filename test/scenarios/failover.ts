@@ -3,20 +3,10 @@ import { PACKAGE } from "../../components/util/paths";
 import { hostOf, readNote, writeNote } from "../sites/support/site";
 import { moveTo } from "../support/kept";
 import { power, printed, run } from "../support/lab";
-import {
-  address,
-  need,
-  site,
-  until,
-  untilRecovered,
-  withComputeHosts,
-  withServices,
-} from "./support/lab";
+import { address, site, until, untilRecovered } from "./support/lab";
 import { guests, inServer, launch, member, newImage, servers } from "./support/tenant";
 
-// What a member notices when hosts lose power. Adds cmp1 and Barbican.
-
-test.before(() => need({ ...withComputeHosts(1), ...withServices("barbican") }));
+// What a member notices when hosts lose power.
 
 test.serial("one controller imports the image that another has received", async (t) => {
   const { api } = await member();

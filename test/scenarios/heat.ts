@@ -1,11 +1,9 @@
 import test from "ava";
 import { removeAndAddHeat } from "../cloud/removal";
-import { need, site, withServices } from "./support/lab";
+import { site } from "./support/lab";
 import { createStack } from "./support/stacks";
 
-// Heat creates a stack, is removed, and comes back with its data. Adds Barbican and Heat.
-
-test.before(() => need(withServices("barbican", "heat")));
+// Heat creates a stack, is removed, and comes back with its data.
 
 test.serial("Heat creates a network, a server and a volume from a template", async (t) => {
   const types = ["Cinder::Volume", "Neutron::Net", "Neutron::Subnet", "Nova::Server"];

@@ -5,15 +5,11 @@ import type { Json, Thing } from "../../components/access/openstack";
 import { cloudFolder } from "../../components/util/paths";
 import { named } from "../sites/support/site";
 import { printed, run } from "../support/lab";
-import { address, need, site, until, withServices } from "./support/lab";
+import { address, site, until } from "./support/lab";
 import { beside, launch, member, moves, onHost, shared } from "./support/tenant";
 import { emptyShare } from "./support/services";
 
-// Images, and Debian's server with a share, a trunk and a migration. Adds Manila.
-
-test.before(() =>
-  need({ ...withServices("manila"), "firewall.shareClients": [`${address("external", 128)}/25`] }),
-);
+// Images, and Debian's server with a share, a trunk and a migration.
 
 test.serial("up adds a given image and the flavors of SCS", async (t) => {
   const source = path.join(cloudFolder(site.stack), "my disk.qcow2");

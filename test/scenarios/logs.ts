@@ -5,16 +5,14 @@ import test from "ava";
 import { type Json } from "../../components/access/openstack";
 import { tenant } from "../support/kept";
 import { printed, run } from "../support/lab";
-import { MACHINE, need, site, until, withComputeHosts } from "./support/lab";
+import { apply, MACHINE, site, until } from "./support/lab";
 
-// Logs reach a server, follow a request, and are rotated. Adds cmp1.
+// Logs reach a server, follow a request, and are rotated.
 
 const AUTHORITY = `.cloud/${site.stack}/logs.pem`;
 
 /** Of the server whose creation is logged. */
 let id: string;
-
-test.before(() => need(withComputeHosts(1)));
 
 test.serial("a log server gets the lines of journals and files", async (t) => {
   const key = `${AUTHORITY}.key`;
@@ -39,7 +37,7 @@ test.serial("a log server gets the lines of journals and files", async (t) => {
     },
   );
   await once(server.listen(6514, MACHINE).unref(), "listening");
-  t.teardown(() => need({ logs: undefined }));
+  t.teardown(() => apply({ logs: undefined }));
   t.is(await site.up({ logs: { server: MACHINE, authority: AUTHORITY } }), 0);
 
   const guests = await tenant(site);

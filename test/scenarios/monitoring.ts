@@ -1,21 +1,19 @@
 import * as path from "node:path";
 import test from "ava";
+import { servicesIn } from "../../components/core/catalogue";
+import { vipUrl } from "../../components/core/url";
 import { cloudFolder } from "../../components/util/paths";
 import { launchBrowser } from "../cloud/dashboard";
 import { power, printed, sleep } from "../support/lab";
-import { CONTROLLERS, need, site, until, untilRecovered } from "./support/lab";
-import { listen, needProduction, OUTSIDE, received, RECEIVERS } from "./support/production";
+import { OUTSIDE } from "./runner/catalogue";
+import { CONTROLLERS, site, until, untilRecovered } from "./support/lab";
+import { addReceivers, received } from "./support/receivers";
+import { member } from "./support/tenant";
+import { PAGES } from "./support/things";
 
-// No alert in 20 quiet minutes, the overview, and an alert for each of eleven faults. Adds cmp1, cmp2, monitoring and backups.
+// No alert in 20 quiet minutes, the overview, and an alert for each of eleven faults.
 
-test.before(async () => {
-  await needProduction();
-  await printed("backup");
-  await listen();
-  await need({ "monitoring.receivers": RECEIVERS });
-});
-
-test.after.always(() => need({ "monitoring.receivers": undefined }));
+test.before(addReceivers);
 
 const QUIET_MS = 20 * 60_000;
 
@@ -52,6 +50,24 @@ test.serial("the overview needs a login, and each graph has data", async (t) => 
   await page.waitForSelector("details[open] #HostDown");
   t.deepEqual(errors, []);
 });
+
+const { cloud } = site.lab;
+
+for (const { name, frontends = [] } of servicesIn(cloud).filter(({ name }) => PAGES.includes(name)))
+  test.serial(`${name}: a tenant and a stranger see nothing`, async (t) => {
+    const { api, name: user, password } = await member();
+    const logins = [
+      {},
+      { "X-Auth-Token": api.header },
+      { Authorization: `Basic ${btoa(`${user}:${password}`)}` },
+    ];
+    for (const { port } of frontends)
+      for (const headers of logins)
+        for (const method of ["GET", "POST"]) {
+          const url = vipUrl(cloud, "public", port, "/api/v1/query?query=up");
+          t.is((await fetch(url, { headers, method })).status, 401);
+        }
+  });
 
 type Fault = [hosts: string[], cause: string, repair: string, summary: RegExp];
 const stopped = (hosts: string[], unit: string, summary: RegExp): Fault => [

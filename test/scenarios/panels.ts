@@ -7,14 +7,10 @@ import { cloudFolder } from "../../components/util/paths";
 import { dashboardUrl } from "../../components/core/url";
 import { logIn } from "../cloud/dashboard";
 import { balancerForm, loggedIn, newPage, open } from "./support/browser";
-import { need, site, until, withPrivateCa, withServices } from "./support/lab";
-import { ADDED, member } from "./support/tenant";
+import { site, until } from "./support/lab";
+import { member } from "./support/tenant";
 
-// Each service's page of the dashboard, and an upload there. Adds all optional services, and a private CA at the public VIP.
-
-test.before(async () =>
-  need({ ...withServices("barbican", "heat", ...ADDED), ...(await withPrivateCa()) }),
-);
+// Each service's page of the dashboard, and an upload there.
 
 /** The pages that lack their text, show an error, or ask for something in vain. */
 async function broken(page: Page, panels: Readonly<Record<string, string>>): Promise<string[]> {

@@ -1,15 +1,14 @@
 import test, { type ExecutionContext } from "ava";
 import { underLoad } from "../support/kept";
 import { NO_FAILURE } from "../support/load";
-import { need, onControllers, optionalServicesOn, site, withServices } from "./support/lab";
-import { ADDED } from "./support/tenant";
+import { ADDED } from "./runner/catalogue";
+import { onControllers, site } from "./support/lab";
 import { bucket, share } from "./support/services";
 
-// Five optional services are added under load, are removed, and come back with their data. Adds all optional services.
+// Five optional services are added under load, are removed, and come back with their data.
 
+const STAYING = ["barbican", "heat"];
 const SLOW_STOP = "/run/systemd/system/manila-share.service.d/slow-stop.conf";
-
-test.before(() => need(withServices("barbican", "heat")));
 
 /** No request to the other services fails, and their daemons don't restart. */
 async function add(t: ExecutionContext): Promise<void> {
@@ -17,7 +16,7 @@ async function add(t: ExecutionContext): Promise<void> {
     "pidof mariadbd ceph-mon ceph-osd ovn-controller; systemctl show -P MainPID keystone glance-api nova-conductor cinder-volume";
   const before = await onControllers(command);
   await underLoad(t, site, NO_FAILURE, async () => {
-    t.is(await site.up(withServices(...ADDED)), 0);
+    t.is(await site.up({ services: [...STAYING, ...ADDED] }), 0);
   });
   t.deepEqual(await onControllers(command), before);
 }
@@ -25,7 +24,7 @@ async function add(t: ExecutionContext): Promise<void> {
 test.serial(
   "the services stop, and come back with their data, while the others answer",
   async (t) => {
-    if (ADDED.some((name) => !optionalServicesOn().includes(name))) await add(t);
+    await add(t);
     const [hasObject, hasFile] = [await bucket("kept"), await share("kept")];
     const troubles = (): Promise<string[]> =>
       onControllers(
@@ -37,7 +36,7 @@ test.serial(
       `install -D -m 644 /dev/stdin ${SLOW_STOP} && systemctl daemon-reload`,
       "[Service]\nExecStop=/usr/bin/sleep 25\nTimeoutStopSec=60\n",
     );
-    t.is(await site.upWithConsent({ services: ["barbican", "heat"] }), 0);
+    t.is(await site.upWithConsent({ services: STAYING }), 0);
     t.deepEqual(await troubles(), before);
     await onControllers(`rm ${SLOW_STOP} && systemctl daemon-reload`);
     t.notRegex(

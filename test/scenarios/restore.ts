@@ -10,7 +10,7 @@ import { keptServer, tenant } from "../support/kept";
 import { power, printed } from "../support/lab";
 import { temporaryFolder } from "../unit/support/runner";
 import { CONTROLLERS, site, until } from "./support/lab";
-import { needProduction, OUTSIDE } from "./support/production";
+import { OUTSIDE } from "./runner/catalogue";
 import {
   act,
   bootWith,
@@ -23,9 +23,7 @@ import {
   repair,
 } from "./support/since-backup";
 
-// All controllers lose their system disks, and are restored from a backup. Adds cmp1, cmp2, monitoring and backups.
-
-test.before(needProduction);
+// All controllers lose their system disks, and are restored from a backup.
 
 /** Daemons add and remove these rows all the time. */
 const PASSING = ["ovn_hash_ring", "provisioningblocks", "workers"];

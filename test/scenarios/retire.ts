@@ -2,48 +2,15 @@ import test from "ava";
 import type { Json } from "../../components/access/openstack";
 import { keptServer, moveTo, tenant } from "../support/kept";
 import { printed } from "../support/lab";
-import { hosts, need, site, sql, untilInService } from "./support/lab";
+import { fencingHistory, members } from "./support/controllers";
+import { hosts, site, untilInService } from "./support/lab";
 
-// Three controllers become five, and three again: ctl4 leaves, and ctl5 takes the place of ctl3, which keeps its server. It needs a lab of its own.
-
-const added = [4, 5].map((n) => ({
-  name: `ctl${n}`,
-  roles: ["controller"],
-  id: 10 + n,
-  failureDomain: `rack${n}`,
-}));
-
-const fencingHistory = (): Promise<string> =>
-  site.on("ctl1", "stonith_admin --history '*' --verbose");
-
-async function members(): Promise<string[]> {
-  const lines = await site.on(
-    "ctl1",
-    String.raw`crm_node --list | wc -l; corosync-quorumtool -s | sed -n 's/^Expected votes: *//p'
-rabbitmqctl --quiet --formatter json cluster_status | jq '.disk_nodes | length'
-for db in nb:Northbound sb:Southbound; do ovn-appctl -t /run/ovn/ovn$(echo $db | cut -d: -f1)_db.ctl cluster/status OVN_$(echo $db | cut -d: -f2) | grep -c ' at .*) *[(nlm]\| at [^ ]*)$'; done`,
-  );
-  return [
-    ...lines.split("\n"),
-    (await sql("SHOW STATUS LIKE 'wsrep_cluster_size'")).split("\t")[1]!,
-  ];
-}
-
-test.serial("two controllers join a cloud with servers", async (t) => {
-  await moveTo(site, await keptServer(site, await tenant(site)), "ctl3");
-  const history = await fencingHistory();
-  await need({ hosts: [...hosts().filter(({ name }) => !/^ctl[45]$/.test(name)), ...added] });
-  t.deepEqual(await members(), Array(6).fill("5"));
-  t.is(await fencingHistory(), history);
-  t.is(
-    await site.on("ctl5", "rabbitmqctl eval 'application:get_env(rabbit, quorum_cluster_size).'"),
-    "{ok,5}",
-  );
-});
+// Five controllers become three: ctl4 leaves, and ctl5 takes the place of ctl3, which keeps its server.
 
 test.serial("two retire in one up, and the server on one of them runs on", async (t) => {
   const guests = await tenant(site);
   const server = await keptServer(site, guests);
+  await moveTo(site, server, "ctl3");
   const bootId = (): Promise<string> =>
     guests.ssh(server.floating, "cat /proc/sys/kernel/random/boot_id");
   const [before, history] = [await bootId(), await fencingHistory()];
@@ -85,6 +52,6 @@ test.serial("two retire in one up, and the server on one of them runs on", async
 });
 
 test.serial("the host without a role is removed, and nothing has drifted", async (t) => {
-  await need({ hosts: hosts().filter(({ name }) => name !== "ctl4") });
+  t.is(await site.up({ hosts: hosts().filter(({ name }) => name !== "ctl4") }), 0);
   t.regex(await printed("drift"), /no drift/);
 });

@@ -1,15 +1,13 @@
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { type Call, send } from "./support/calls";
-import { need, site, until, withServices } from "./support/lab";
+import { site, until } from "./support/lab";
 import { reader, testRoles } from "./support/roles";
 import { shareKey } from "./support/services";
 import { member, onHost, stranger } from "./support/tenant";
 import { OPTIONAL_APIS } from "./support/things";
 
-// The same as roles for the optional APIs, and no tenant gets a key of Ceph. Adds those services.
-
-test.before(() => need(withServices(...Object.keys(OPTIONAL_APIS))));
+// The same as roles for the optional APIs, and no tenant gets a key of Ceph.
 
 testRoles(OPTIONAL_APIS);
 

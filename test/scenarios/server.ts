@@ -5,7 +5,7 @@ import { bootKeptServer, KEPT, tenant } from "../support/kept";
 import { run } from "../support/lab";
 import { site, until } from "./support/lab";
 
-// launch boots a server, which writes to a volume. It stays for the other scenarios.
+// launch boots a server, which writes to a volume.
 
 test.serial("launch boots a server, and prints a command that logs in", async (t) => {
   const guests = await tenant(site);

@@ -1,15 +1,13 @@
 import test from "ava";
 import { moveTo } from "../support/kept";
 import { power, run, vipHolder } from "../support/lab";
-import { CONTROLLERS, need, site, until, untilRecovered, withServices } from "./support/lab";
-import { ADDED, member, servers } from "./support/tenant";
+import { CONTROLLERS, site, until, untilRecovered } from "./support/lab";
+import { member, servers } from "./support/tenant";
 import { backup, bucket, dnsName, loadBalancer, share, type Works } from "./support/services";
 
-// The optional services work while a controller is off. Adds them, but not Heat.
+// The optional services work while a controller is off.
 
 const THINGS = { dnsName, loadBalancer, bucket, share, backup };
-
-test.before(() => need(withServices("barbican", ...ADDED)));
 
 test.serial(
   "while a controller is off, each service has what it had, and makes more",

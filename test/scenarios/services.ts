@@ -1,15 +1,11 @@
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { printed } from "../support/lab";
-import { need, onControllers, site, withPrivateCa, withServices } from "./support/lab";
-import { ADDED, inServer, member, servers, stranger } from "./support/tenant";
+import { onControllers, site } from "./support/lab";
+import { inServer, member, servers, stranger } from "./support/tenant";
 import { backup, bucket, dnsName, loadBalancer, resolve, share } from "./support/services";
 
-// A member uses each optional service. Adds all of them, and a private CA at the public VIP.
-
-test.before(async () =>
-  need({ ...withServices("barbican", "heat", ...ADDED), ...(await withPrivateCa()) }),
-);
+// A member uses each optional service.
 
 test.serial("what Swift stores, S3 reads, and no other project", async (t) => {
   t.true(await (await bucket("bucket"))());

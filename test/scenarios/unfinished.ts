@@ -2,12 +2,10 @@ import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { hostOf } from "../sites/support/site";
 import { printed } from "../support/lab";
-import { need, onControllers, site, until, withServices } from "./support/lab";
+import { onControllers, site, until } from "./support/lab";
 import { guests, member, onHost } from "./support/tenant";
 
-// Requests that were lost end in errors. Adds Heat, Manila and Octavia.
-
-test.before(() => need(withServices("heat", "manila", "octavia")));
+// Requests that were lost end in errors.
 
 const END = "systemctl start openstack-ha-unfinished.service";
 const HOLD = "/run/systemd/system/openstack-ha-unfinished.service.d/hold.conf";

@@ -8,9 +8,9 @@ import { underLoad } from "../support/kept";
 import { printed } from "../support/lab";
 import { FAILOVER } from "../support/load";
 import { CONTROLLERS, site } from "./support/lab";
-import { needProduction, OUTSIDE } from "./support/production";
+import { OUTSIDE } from "./runner/catalogue";
 
-// An update of packages stops, and resumes under load. Adds cmp1, cmp2, monitoring and backups. It runs once on a lab, which gets no new hosts afterwards.
+// An update of packages stops, and resumes under load.
 
 const SNAPSHOT = "20261202T000000Z";
 const HOSTS = [...CONTROLLERS, "cmp1", "cmp2"];
@@ -25,8 +25,6 @@ async function look() {
     );
   return new Map(await Promise.all(HOSTS.map(async (host) => [host, await pairs(host)] as const)));
 }
-
-test.before(needProduction);
 
 test.serial("the report names packages, CVEs and restarts", async (t) => {
   const lists = await Promise.all(

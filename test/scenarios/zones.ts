@@ -1,12 +1,11 @@
 import test from "ava";
 import type { Thing } from "../../components/access/openstack";
 import { hostOf } from "../sites/support/site";
-import { needZone, site, ZONE } from "./support/lab";
+import { ZONE } from "./runner/catalogue";
+import { site } from "./support/lab";
 import { beside, guests, member } from "./support/tenant";
 
-// A member's clients name an availability zone wherever they can. Puts ctl3 in the zone east.
-
-test.before(needZone);
+// A member's clients name an availability zone wherever they can.
 
 test.serial("a server in a zone gets a volume that names that zone", async (t) => {
   const [me, all] = [await member(), await guests()];

@@ -3,7 +3,7 @@ import type { Guest } from "../../../components/access/guests";
 import { eventually, type Json, type Thing } from "../../../components/access/openstack";
 import { addressesOf } from "../../sites/support/site";
 import { type Sample, sleep } from "../../support/lab";
-import { need, site, sql, until, withServices } from "./lab";
+import { site, sql, until } from "./lab";
 import { inServer, member, servers, shared } from "./tenant";
 
 /** A member's load balancer that ends TLS, made by the commands of docs/load-balancers.md. */
@@ -11,9 +11,6 @@ import { inServer, member, servers, shared } from "./tenant";
 /** Emulated amphorae on two busy cores. */
 export const BUILD_SECONDS = 2400;
 const BALANCERS = "/v2/lbaas/loadbalancers";
-
-export const needAmphorae = (): Promise<void> =>
-  need({ ...withServices("barbican", "octavia"), "octavia.amphora": true });
 
 export async function stateOf(id: string): Promise<string> {
   const { api } = await member();

@@ -8,8 +8,6 @@ import { CONTROLLERS, site } from "./lab";
 
 /** A project's member with two servers, for the scenarios of tenants. */
 
-export const ADDED = ["cinder-backup", "designate", "manila", "object-storage", "octavia"];
-
 export function shared<T>(make: () => Promise<T>): () => Promise<T> {
   let made: Promise<T> | undefined;
   return () => (made ??= make());

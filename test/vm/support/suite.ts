@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
@@ -11,6 +12,7 @@ import { ROOT } from "../../../components/util/paths";
 import { collect } from "../../../components/util/process";
 import { keystoneUrl } from "../../../components/openstack/oslo";
 import { plainAuthorities } from "../../../components/guards/certificate";
+import { currentCode } from "../../results/git";
 
 /** A suite on emulated virtual machines. It takes hours, so it goes on after the last test that passed. ../site is its hypervisor. */
 
@@ -42,32 +44,44 @@ test.before(async (t) => {
   );
 });
 
+const doneFile = (name: string): string => inFolder(`done/${name.replace(/\W+/g, "-")}.json`);
+const resultOf = (name: string): unknown =>
+  (JSON.parse(fs.readFileSync(doneFile(name), "utf8")) as [unknown])[0];
+
 /** The result of work that is done once, however often the suite starts. */
 export async function once<T>(name: string, work: () => Promise<T>): Promise<T> {
-  const file = inFolder(`done/${name.replace(/\W+/g, "-")}.json`);
+  const file = doneFile(name);
   if (!fs.existsSync(file)) {
     const result = await work();
     fs.mkdirSync(path.dirname(file), { recursive: true });
     fs.writeFileSync(file, JSON.stringify([result]));
   }
-  return (JSON.parse(fs.readFileSync(file, "utf8")) as [T])[0];
+  return resultOf(name) as T;
 }
 
-/** A test that is not repeated once it has passed. */
+const CODE = createHash("sha256").update(currentCode()).digest("hex");
+const firstCode = once("code", () => Promise.resolve(fs.existsSync(inFolder("done")) ? "" : CODE));
+
+// A fix doesn't cost the hours before it, but such a run proves no commit. AVA runs this test after the serial ones.
+test("the suite has run with the same code from its beginning", async (t) => {
+  t.true(
+    (await firstCode) === CODE,
+    `the code has changed since. Fix: run test/vm/site forget ${STACK}, and the suite again`,
+  );
+});
+
+/** A test that is not repeated once it has passed. If that was with other code, it counts as skipped. */
 export function stage(title: string, body: (t: ExecutionContext) => Promise<void>): void {
-  test.serial(title, async (t) => {
-    const logs = await once(title, async () => {
+  const isOld =
+    fs.existsSync(doneFile(title)) && (resultOf(title) as { code?: string }).code !== CODE;
+  (isOld ? test.serial.skip : test.serial)(title, async (t) => {
+    const { logs } = await once(title, async () => {
       const began = Date.now();
-      const commit = execFileSync("git", ["describe", "--always", "--dirty", "--exclude=*"])
-        .toString()
-        .trim();
       const attempt = await t.try(body);
       attempt.commit({ retainLogs: !attempt.passed });
       if (!attempt.passed) throw new Error("the next run goes on with this test");
-      return [
-        ...attempt.logs,
-        `passed at ${commit} in ${((Date.now() - began) / 60_000).toFixed(1)} min`,
-      ];
+      const minutes = ((Date.now() - began) / 60_000).toFixed(1);
+      return { code: CODE, logs: [...attempt.logs, `passed in ${minutes} min`] };
     });
     for (const line of logs) t.log(line);
     t.pass();
