@@ -92,8 +92,8 @@ async function main(words: readonly string[]): Promise<number> {
   checkMemory(names, lab);
   if (process.getuid!() !== 0) throw new Error("a lab needs root. Fix: run this with sudo");
 
-  // A terminal interrupts the running command too. This process stays, to remove the lab.
-  process.on("SIGINT", () => (lab.isInterrupted = true));
+  // This process stays, to remove the lab.
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, lab.interrupt.bind(lab));
   const commit = cleanCommit();
   try {
     if (values.install) await lab.install();

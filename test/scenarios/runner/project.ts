@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -17,6 +17,7 @@ const SCRIPT = path.join(__dirname, "project");
 /** The shared lab, from outside of its project. */
 export class Project implements SharedLab {
   private readonly notes;
+  private running: ChildProcess | undefined;
   /** A signal has ended the run: nothing more starts, and no result counts. */
   isInterrupted = false;
 
@@ -48,7 +49,14 @@ export class Project implements SharedLab {
     return installed !== "" && !hasChanged(product, installed, commit);
   }
 
+  interrupt(signal: NodeJS.Signals): void {
+    this.isInterrupted = true;
+    // A terminal has sent the other one to all processes.
+    if (signal === "SIGTERM") this.running?.kill();
+  }
+
   async create(): Promise<void> {
+    if (this.isInterrupted) throw new Error("the run is interrupted");
     if (this.exists) await this.remove();
     await this.withPackage("create", ...(this.settings.slow ? ["slow"] : []));
   }
@@ -80,6 +88,7 @@ export class Project implements SharedLab {
     const child = spawn(SCRIPT, ["run", this.folder, ...command, ...own], {
       stdio: ["ignore", "pipe", "inherit"],
     });
+    this.running = child;
     const endsWell = once(child, "close").then(([status]) => status === 0);
     return this.tap.add(name, createInterface(child.stdout), endsWell);
   }
@@ -112,7 +121,7 @@ export class Project implements SharedLab {
 
   /** Standard output is for TAP. */
   private async succeeds(verb: string, ...args: readonly string[]): Promise<boolean> {
-    const child = spawn(SCRIPT, [verb, this.folder, ...args], { stdio: ["ignore", 2, 2] });
-    return (await once(child, "close"))[0] === 0;
+    this.running = spawn(SCRIPT, [verb, this.folder, ...args], { stdio: ["ignore", 2, 2] });
+    return (await once(this.running, "close"))[0] === 0;
   }
 }
