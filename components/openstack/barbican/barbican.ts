@@ -50,7 +50,14 @@ export const barbican: Service = apiService({
         "role:admin or rule:secret_acl_read or (rule:secret_project_member and (rule:secret_owner or rule:secret_is_not_private))",
     }),
   paths: [policyPath("barbican")],
-  options: { namespaces: ["barbican.common.config", "barbican.plugin.crypto.simple"] },
+  options: {
+    namespaces: [
+      "barbican.common.config",
+      "barbican.plugin.crypto",
+      "barbican.plugin.crypto.simple",
+      "barbican.plugin.secret_store",
+    ],
+  },
   conf: (cloud) => ({
     // Links are relative to the address that the client used.
     DEFAULT: { host_href: "" },

@@ -62,7 +62,7 @@ const service = apiService({
     notice: "a stack that it is working on fails. `openstack stack update --existing` completes it",
     apiCallsMayFail: true,
   },
-  options: { namespaces: ["heat.common.config"], unlisted: ["trustee"] },
+  options: { namespaces: ["heat.common.config", "heat.common.crypt"], unlisted: ["trustee"] },
   conf: (cloud) => ({
     DEFAULT: {
       auth_encryption_key: secret("heat-encryption"),

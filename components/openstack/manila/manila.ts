@@ -73,7 +73,7 @@ const api = apiService({
   files: () =>
     policyFile("manila", Object.fromEntries(WITH_KEYS.map((rule) => [rule, "role:admin"]))),
   schema: ["manila-manage db sync"],
-  options: { namespaces: ["manila"] },
+  options: { namespaces: ["manila", "oslo.service.wsgi"] },
   conf: (cloud, host) => ({
     DEFAULT: {
       ...(hasEnvironment(cloud) && {
