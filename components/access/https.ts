@@ -13,10 +13,15 @@ export interface Sent {
   readonly signal?: AbortSignal;
 }
 
+/** What the answers of both kinds of `fetch` have, whichever types a site's program uses. */
+export interface Answer extends Pick<Response, "json" | "ok" | "status" | "text"> {
+  readonly headers: Pick<Headers, "get">;
+}
+
 const agents = new Map<string, Agent>();
 
 /** `fetch` from a server whose CA Node doesn't know. */
-export async function fetchTrusting(ca: string, url: string, options: Sent): Promise<Response> {
+export async function fetchTrusting(ca: string, url: string, options: Sent): Promise<Answer> {
   // It is slow to load, and most commands never need it.
   const undici = await import("undici");
   const dispatcher = remember(agents, ca, () => new undici.Agent({ connect: { ca } }));

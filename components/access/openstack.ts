@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { stretched } from "../core/time";
-import { fetchTrusting, type Sent, streamed } from "./https";
+import { type Answer, fetchTrusting, type Sent, streamed } from "./https";
 
 /** A small client of the cloud's API, for the tools and benches: a token, the catalogue, and JSON over HTTP. */
 
@@ -99,7 +99,7 @@ export function tokenRequest({
 }
 
 /** @throws Error that says why there is no answer. That of `fetch` has only "fetch failed". */
-async function answer(login: Login, url: string, options: Sent): Promise<Response> {
+async function answer(login: Login, url: string, options: Sent): Promise<Answer> {
   const { authority, fix = "see ./cloud status" } = login;
   try {
     const limited = { ...options, signal: AbortSignal.timeout(stretched(TIMEOUT_MS)) };
@@ -236,7 +236,7 @@ export class OpenStack {
     path: string,
     body?: Json,
     nova = "2.89",
-  ): Promise<Response> {
+  ): Promise<Answer> {
     return answer(this.login, this.url(type, path), {
       method,
       headers: {
