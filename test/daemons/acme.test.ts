@@ -10,7 +10,7 @@ import { certificateKey } from "../../components/guards/certificate";
 import { Scratch } from "../cloud/support/scratch";
 import { SEED, stackFileText } from "../fixtures/config/fixtures";
 import { printed, run } from "../support/lab";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
@@ -22,7 +22,7 @@ test("certificate renew gets one from an ACME server, whose question HAProxy ans
   const file = `${FOLDER}/public.pem`;
   const acme = { directory: "https://localhost:14000/dir", email: "ops@example.org" };
   const options = {
-    ...older.options,
+    ...development.options,
     tls: { acme, authority: file, certificate: file, name: "cloud.example.org" },
   };
   const scratch = new Scratch(STACK, stackFileText(options));

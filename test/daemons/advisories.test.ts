@@ -1,13 +1,11 @@
-import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { DEBIANS_RELEASE, RELEASES } from "../../components/config/release";
 import { RUNNER } from "../../components/core/document";
-import { scriptPath } from "../../components/util/paths";
 import { dropInPath } from "../../components/util/render";
 import { ADVISORIES, DEBIANS_VERSIONS } from "../unit/support/advisories";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { documentsOn, filesOn } from "../unit/support/rendered";
@@ -45,9 +43,8 @@ async function startDatabase(image: Image, port: number, tls: string): Promise<v
 /** A controller with the release's code, and some of its files. */
 async function controller(release: string) {
   const plan = await planOf({
-    ...older.options,
+    ...development.options,
     release,
-    security: { tls: "required" },
     volumeBackends: [{ name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" }],
   });
   const files = filesOn(plan, "ctl1");
@@ -55,10 +52,6 @@ async function controller(release: string) {
     (files.get(dropInPath(name)) ?? files.get(`/etc/systemd/system/${name}.service`))!.content;
   const prefix = /^Environment=VIRTUAL_ENV=(.*)\/$/m.exec(unit("keystone"))?.[1] ?? "/usr";
   const image = await hostImage(plan, "ctl1", (image) => {
-    if (release !== DEBIANS_RELEASE) {
-      const build = [scriptPath("release/build.py"), prefix, scriptPath(`release/${release}.txt`)];
-      image.unpack(execFileSync("python3", ["-B", ...build], { encoding: "utf8" }).trim(), prefix);
-    }
     for (const { files = {}, ...document } of documentsOn(plan, "ctl1")) {
       const some = Object.fromEntries(Object.entries(files).filter(([file]) => FILES.test(file)));
       if (Object.keys(some).length > 0)

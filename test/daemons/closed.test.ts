@@ -2,7 +2,7 @@ import test from "ava";
 import { CLOSED, CLOSED_PATH } from "../../components/config/restore";
 import { scriptFile } from "../../components/core/document";
 import { set } from "../fixtures/config/fixtures";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
@@ -10,7 +10,7 @@ import { plannedImage } from "./support/planned";
 
 test("after a restore, users and nova-compute wait until the cloud is opened", async (t) => {
   t.timeout(300_000);
-  const options = structuredClone(older.options);
+  const options = structuredClone(development.options);
   set(options, "backup", {
     repository: "/mnt/backup",
     restore: { id: "a".repeat(64), rebuild: 2 },
@@ -23,12 +23,15 @@ test("after a restore, users and nova-compute wait until the cloud is opened", a
   const [users, inside] = ["10.77.3.10", "10.77.0.10"];
   for (const address of [users, inside, "10.77.0.11"])
     image.must(`ip address replace ${address}/32 dev lo`);
+  image.must("update-ca-certificates");
   const start = "haproxy -D -p /run/haproxy.pid -f /etc/haproxy/haproxy.cfg >/dev/null 2>&1";
   const isRefused = (address: string, port: number): boolean =>
-    image.run(`curl -sm 5 http://${address}:${port}/`).output.includes("restored from a backup");
+    image
+      .run(`curl -sm 5 ${address === inside ? "https" : "http"}://${address}:${port}/`)
+      .output.includes("restored from a backup");
   const awaits = (): number | null =>
     image.run(
-      `timeout 4 sh -s http://${inside}:5000${CLOSED_PATH}`,
+      `timeout 4 sh -s https://${inside}:5000${CLOSED_PATH}`,
       scriptFile("restore/await-repair.sh"),
     ).status;
   t.is(awaits(), 124, "silence doesn't open it");

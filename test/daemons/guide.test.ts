@@ -1,13 +1,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { older, five } from "../unit/support/clouds";
+import { development, five } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
 
 test("a controller passes the Security Guide's checks, except those that SECURITY.md explains", async (t) => {
   const plan = await planOf(
-    { ...older.options, security: { tls: "required" }, tls: five.options.tls },
+    { ...development.options, tls: five.options.tls },
     { stack: five.stack },
   );
   const image = await plannedImage(plan, "ctl1");
@@ -15,7 +15,7 @@ test("a controller passes the Security Guide's checks, except those that SECURIT
     image.close();
   });
   const printed = image.must(
-    "python3 -",
+    "/opt/openstack/*/bin/python3 -",
     fs.readFileSync(path.join(__dirname, "support/guide.py"), "utf8"),
   );
   const checks = Object.entries(JSON.parse(printed.trim().split("\n").at(-1)!) as object);

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { scriptFile } from "../../components/core/document";
-import { Image } from "../unit/support/image";
+import { openImage } from "./support/planned";
 
 // Neutron renders and starts the real HAProxy, on the loopback of a network namespace. Its own handler reads what arrives.
 
@@ -29,7 +29,7 @@ const CASES: Readonly<Record<string, readonly [request: string, result: string]>
 };
 
 test("a server can ask only as itself, also through a proxy that ran before the upgrade", async (t) => {
-  const image = await Image.open("compute");
+  const image = await openImage();
   t.teardown(() => {
     image.close();
   });

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import test from "ava";
 import { RUNNER } from "../../components/core/document";
 import { dropInPath } from "../../components/util/render";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { until } from "./support/member";
@@ -57,7 +57,7 @@ async function incidents(count: number): Promise<string[]> {
 test.before(async (t) => {
   t.timeout(1_200_000);
   const plan = await planOf({
-    ...older.options,
+    ...development.options,
     monitoring: { enabled: true, receivers },
     secrets,
   });

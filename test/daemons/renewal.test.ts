@@ -12,7 +12,7 @@ import { tlsKey } from "../../components/secrets";
 import { issued, selfSigned } from "../../components/secrets/x509";
 import { BUILT_IN } from "../../components/services";
 import { type Options, parsedCloud, SEED } from "../fixtures/config/fixtures";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import { planOf } from "../unit/support/plan";
 import { Controller, type Stack } from "./support/controller";
 import { until } from "./support/member";
@@ -56,7 +56,7 @@ async function stackOf(
   fs.writeFileSync(files.authority, authority);
   fs.writeFileSync(files.certificate, certificate);
   const options = {
-    ...older.options,
+    ...development.options,
     ...more,
     tls: { ...files, ...(acme && { acme }), name: NAME },
   };

@@ -3,10 +3,10 @@ import * as path from "node:path";
 import test from "ava";
 import { isApi } from "../../components/core/service";
 import { BUILT_IN } from "../../components/services";
-import { Image } from "../unit/support/image";
+import type { Image } from "../unit/support/image";
 import { filesOn } from "../unit/support/rendered";
 import { newCloud } from "./support/new-cloud";
-import { labHost } from "./support/planned";
+import { openImage } from "./support/planned";
 
 // Every rule of every API, by oslo.policy with the rendered files. The scenarios roles and roles-optional make real calls.
 
@@ -86,7 +86,7 @@ let image: Image;
 test.before(async () => {
   const plan = await newCloud("barbican", "designate", "heat", "manila", "octavia");
   const files = filesOn(plan, "ctl1");
-  image = await Image.open(labHost(plan, "ctl1").role);
+  image = await openImage();
   const program = fs.readFileSync(path.join(__dirname, "support/roles.py"), "utf8");
   passedIn = (service) => {
     for (const [file, { content }] of files)

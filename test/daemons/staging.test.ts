@@ -1,9 +1,9 @@
 import test from "ava";
 import { scriptFile } from "../../components/core/document";
-import { Image } from "../unit/support/image";
+import { openImage } from "./support/planned";
 
 test("Glance's staging folder has a limit, and keeps its files until it can get another", async (t) => {
-  const image = await Image.open("controller-network-storage");
+  const image = await openImage();
   t.teardown(() => {
     image.close();
   });

@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { dropInPath } from "../../components/util/render";
-import { older } from "../unit/support/clouds";
+import { development } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { plannedImage } from "./support/planned";
@@ -38,8 +38,7 @@ const environmentOf = (unit: string) =>
   /^Environment=(PYTHONPATH=.*)$/m.exec(image.read(dropInPath(unit)))?.[1] ?? "";
 
 test.before(async () => {
-  const options = { ...older.options, security: { tls: "required" } };
-  image = await plannedImage(await planOf(options), "ctl1");
+  image = await plannedImage(await planOf(development.options), "ctl1");
   const program = fs.readFileSync(path.join(__dirname, "support/two_connections.py"), "utf8");
   image.must("cat >/tmp/program.py", program);
   image.must("openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=peer -keyout - >/tmp/peer.pem");
@@ -51,7 +50,7 @@ test.after.always(() => {
 
 test("a daemon's broken TLS connection breaks no other", (t) => {
   for (const threads of ["native", "eventlet"]) {
-    const command = `python3 -W ignore /tmp/program.py /tmp/peer.pem ${threads}`;
+    const command = `/opt/openstack/*/bin/python3 -W ignore /tmp/program.py /tmp/peer.pem ${threads}`;
     // When Debian's Python passes this, sitecustomize.py can go.
     t.regex(image.run(command).output, /BrokenPipeError/, threads);
     t.is(image.must(`${environmentOf("nova-api")} ${command}`), "answer\n", threads);

@@ -4,8 +4,9 @@ import test, { type ExecutionContext } from "ava";
 import { RUNNER, scriptFile } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
 import { APT_SCRIPTS, aptOptions, aptParams } from "../../components/hosts/base/apt";
-import { Image } from "../unit/support/image";
+import type { Image } from "../unit/support/image";
 import { step } from "../unit/support/runner";
+import { openImage } from "./support/planned";
 
 // The scripts of an update, with Debian's apt and dpkg.
 
@@ -15,7 +16,7 @@ const MODULES = "usr/lib/python3/dist-packages";
 
 /** Both arguments are commands of archive.sh that build packages. */
 async function hostWith(t: ExecutionContext, installed: string, inSnapshot: string) {
-  const image = await Image.open("controller-network-storage");
+  const image = await openImage();
   t.teardown(() => {
     image.close();
   });

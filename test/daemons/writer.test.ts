@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import test, { type ExecutionContext } from "ava";
 import { alone } from "../unit/support/clouds";
-import { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { filesOn } from "../unit/support/rendered";
 import { Member, until } from "./support/member";
+import { openImage } from "./support/planned";
 
 // Three real Galera members and HAProxies with their rendered files and the timeouts of servers, without Pacemaker. The tests run in order.
 
@@ -24,7 +24,7 @@ test.before(async () => {
   const servers = { timeouts: { short: false }, haproxy: { interMs: 2000, fall: 3 } };
   const plan = await planOf({ ...alone.options, ...servers }, { stack: alone.stack });
   for (const n of [1, 2, 3]) {
-    const image = await Image.open("controller-network-storage");
+    const image = await openImage();
     members.push(new Member(`ctl${n}`, `10.81.0.1${n}`, image, filesOn(plan, `ctl${n}`)));
   }
   [first, second, third] = members as [Member, Member, Member];

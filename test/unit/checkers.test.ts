@@ -2,12 +2,15 @@ import { createHash } from "node:crypto";
 import test, { type ExecutionContext } from "ava";
 import { RUNNER } from "../../components/core/document";
 import { keyParams } from "../../components/openstack/keystone/keys";
+import { prefix } from "../../components/release/environment";
 import { COMMON_NAMESPACES } from "../../components/release/validator";
-import { filesOnly, hostImage, labHost, stdin } from "../daemons/support/planned";
-import { older, five, type SnapshotCloud } from "./support/clouds";
+import { newCloud } from "../daemons/support/new-cloud";
+import { filesOnly, hostImage, secretOf } from "../daemons/support/planned";
+import { parsedCloud } from "../fixtures/config/fixtures";
+import { development, five, type SnapshotCloud } from "./support/clouds";
 import type { Image, Said } from "./support/image";
 import { planOf, stepsOf, type Document, type Planned } from "./support/plan";
-import { documentsOn, filesOn, labSpecs } from "./support/rendered";
+import { documentsOn, filesOn } from "./support/rendered";
 
 // The daemons' own word on what is rendered for them: a host's files are put into a baked image by the steps themselves,
 // and each daemon's parser, or the daemon, is asked about them there. To each checker a broken file is shown too.
@@ -22,18 +25,20 @@ interface Subject {
   readonly plan: Planned;
   readonly host: string;
   readonly image: Image;
+  /** Where its release has `python3` and `oslo-config-validator`. */
+  readonly bin: string;
 }
 
 type Place = readonly [SnapshotCloud, string];
 
 /** Controllers, which are network and storage hosts too. */
 const HOSTS: readonly Place[] = [
-  [older, "ctl1"],
-  // Its addresses do not follow from its number.
+  [development, "ctl1"],
+  // It runs 2025.1, and its addresses do not follow from its number.
   [five, "echo"],
 ];
 const COMPUTES: readonly Place[] = [
-  [older, "cmp1"],
+  [development, "cmp1"],
   [five, "foxtrot"],
 ];
 const subjects = new Map<string, Subject>();
@@ -45,18 +50,20 @@ function subjectOf([{ name }, host]: Place): Subject {
 test.before(async () => {
   if (skip) return;
   const plans = new Map<string, Planned>();
+  const baked = packagesOf(documentsOn(await newCloud(), "ctl1"));
   for (const [{ name, stack, options }, host] of [...HOSTS, ...COMPUTES]) {
-    // The images lack the other optional services. The suite tenants runs those.
+    // The other optional services take long to install. The suite tenants runs those.
     const services = options.services ? ["barbican", "heat"] : [];
     const fewer = { ...options, services, octavia: {} };
     const plan = plans.get(name) ?? (await planOf(fewer, { stack }));
     plans.set(name, plan);
     const image = await hostImage(plan, host);
-    subjects.set(`${name} ${host}`, { plan, host, image });
-    const { steps } = labSpecs(plan).get(`lab-image-${labHost(plan, host).role}`) as {
-      steps: { stdin: string }[];
-    };
-    const baked = packagesOf(steps.map((step) => JSON.parse(step.stdin) as Document));
+    subjects.set(`${name} ${host}`, {
+      plan,
+      host,
+      image,
+      bin: `${prefix(parsedCloud(fewer, stack))}/bin`,
+    });
     // What only some clouds have, such as monitoring, is in no image.
     const further = packagesOf(documentsOn(plan, host)).filter((each) => !baked.includes(each));
     if (further.length > 0) image.install(further);
@@ -213,7 +220,7 @@ erl -noshell -pa */ebin -eval '
     slips: [
       ["cluster_partition_handling = autoheal", "cluster_partition_handling = heal", /heal/],
       ["default_queue_type", "default_queu_type", /default_queu_type/],
-      [/listeners\.tcp\.1 = .*/, "listeners.tcp.1 = here", /listeners\.tcp/],
+      [/listeners\.ssl\.1 = .*/, "listeners.ssl.1 = here", /listeners\.ssl/],
     ],
   },
   "rabbitmq-env.conf, by Erlang": {
@@ -244,9 +251,10 @@ erl $RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS -noshell -eval '
   },
   "keystone.conf, by oslo.config": {
     file: "/etc/keystone/keystone.conf",
-    ask: ({ image }) =>
+    // 2026.1 takes memcache_socket_timeout as the former name of socket_timeout, which 2025.1 lacks.
+    ask: ({ bin, image }) =>
       image.run(
-        `oslo-config-validator --fatal-warnings --input-file /etc/keystone/keystone.conf ${OSLO_NAMESPACES.map((name) => `--namespace ${name}`).join(" ")} && ${keystoneValues}`,
+        `${bin}/oslo-config-validator --fatal-warnings --input-file <(grep -v ^memcache_socket_timeout /etc/keystone/keystone.conf) ${OSLO_NAMESPACES.map((name) => `--namespace ${name}`).join(" ")} && ${bin}/${keystoneValues}`,
       ),
     slips: [
       [
@@ -323,9 +331,7 @@ done </etc/sysctl.d/90-openstack-ha.conf`),
   "the BMC's password": {
     file: "/etc/openstack-ha/bmc-password",
     ask: ({ image, plan, host }) => {
-      const { value } = (
-        JSON.parse(stdin(plan, `base-secrets-${host}`)) as Record<string, { value: string }>
-      )["pacemaker-bmc"]!;
+      const value = secretOf(plan, host, "pacemaker-bmc");
       return image.run(
         `[[ $(</etc/openstack-ha/bmc-password) == ${value} ]] || { echo "another password"; exit 1; }`,
       );
@@ -422,9 +428,14 @@ const OSLO_FILES: readonly OsloFile[] = [
 ];
 
 /** Options that no reader of the file has. */
-function unknownOptions(image: Image, { file, namespaces, unlisted }: OsloFile): string[] {
+function unknownOptions(
+  { bin, image }: Subject,
+  { file, namespaces, unlisted }: OsloFile,
+): string[] {
   const names = [...COMMON_NAMESPACES, ...namespaces].map((each) => `--namespace ${each}`);
-  const { output } = image.run(`oslo-config-validator --input-file ${file} ${names.join(" ")}`);
+  const { output } = image.run(
+    `${bin}/oslo-config-validator --input-file ${file} ${names.join(" ")}`,
+  );
   // It has read the file if it says something of it, or nothing at all is wrong.
   if (output.includes("Traceback")) throw new Error(output);
   return [...output.matchAll(/^ERROR:root:(\S+) is not part of the sample config$/gm)]
@@ -435,7 +446,7 @@ function unknownOptions(image: Image, { file, namespaces, unlisted }: OsloFile):
 for (const each of OSLO_FILES) {
   for (const place of each.places) {
     checked(`${place[0].name} ${place[1]}: ${each.file} has only options that there are`, (t) => {
-      t.deepEqual(unknownOptions(subjectOf(place).image, each), []);
+      t.deepEqual(unknownOptions(subjectOf(place), each), []);
     });
   }
 }
@@ -451,12 +462,13 @@ for (const [file, from, to] of [
 ] as const) {
   const each = OSLO_FILES.find((entry) => entry.file === file)!;
   checked(`${each.file}: an option that there is not is found`, (t) => {
-    const { image } = subjectOf(each.places[0]!);
+    const subject = subjectOf(each.places[0]!);
+    const { image } = subject;
     const good = image.read(each.file);
     const broken = good.replace(`\n${from} = `, `\n${to} = `);
     t.not(broken, good, from);
     image.must(`cat >'${each.file}'`, broken);
-    const found = unknownOptions(image, each);
+    const found = unknownOptions(subject, each);
     image.must(`cat >'${each.file}'`, good);
     t.is(found.length, 1, found.join());
     t.true(found[0]!.endsWith(`/${to}`), found.join());

@@ -1,17 +1,23 @@
-"""A slow Neutron behind the real HAProxy, and its clients. Prints what happened as JSON. Usage: overload.py PUBLIC INTERNAL SERVER..."""
+"""A slow Neutron behind the real HAProxy, and its clients. Prints what happened as JSON.
 
+Usage: overload.py PUBLIC INTERNAL OTHER..., with the certificate of each other controller in /tmp/OTHER.pem.
+"""
+
+import csv
 import http.client
 import http.server
 import json
 import socket
+import ssl
+import subprocess
 import sys
 import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
-PORT = 9696
-public, internal, *servers = sys.argv[1:]
+PORT, TLS_PORT = 9696, 19696
+public, internal, *others = sys.argv[1:]
 working, seen, most = Counter(), Counter(), Counter()
 lock, release = threading.Lock(), threading.Event()
 
@@ -35,7 +41,8 @@ class Api(http.server.BaseHTTPRequestHandler):
 
 
 def ask(address, path):
-    connection = http.client.HTTPConnection(address, PORT, timeout=100)
+    kind = http.client.HTTPSConnection if address == internal else http.client.HTTPConnection
+    connection = kind(address, PORT, timeout=100)
     connection.request("GET", path)
     answer = connection.getresponse()
     return f"{answer.status} {answer.getheader('Retry-After')}"
@@ -46,11 +53,16 @@ def until(condition):
         time.sleep(0.05)
 
 
-def queued():
+def stat(column):
     with socket.socket(socket.AF_UNIX) as admin:
         admin.connect("/run/haproxy/admin.sock")
         admin.sendall(b"show stat\n")
-        return next(int(line.split(",")[2]) for line in admin.makefile() if line.startswith("neutron,BACKEND"))
+        rows = csv.DictReader(admin.makefile())
+        return next(int(row[column]) for row in rows if (row["# pxname"], row["svname"]) == ("neutron", "BACKEND"))
+
+
+def queued():
+    return stat("qcur")
 
 
 def hold(pool, waiting):
@@ -66,10 +78,21 @@ def end(asked):
     return Counter(each.result() for each in asked)
 
 
+def with_tls(address):
+    server = http.server.ThreadingHTTPServer((address, TLS_PORT), Api)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(f"/tmp/{address}.pem")
+    server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+    # HAProxy ends a check with a reset.
+    server.handle_error = lambda *_: None
+    return server
+
+
+servers = [http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Api), *map(with_tls, others)]
 for each in servers:
-    threading.Thread(target=http.server.ThreadingHTTPServer((each, PORT), Api).serve_forever, daemon=True).start()
-until(lambda: ask(public, "/").startswith("200"))
-time.sleep(5)
+    threading.Thread(target=each.serve_forever, daemon=True).start()
+subprocess.run(["haproxy", "-q", "-D", "-f", "/etc/haproxy/haproxy.cfg"], check=True)
+until(lambda: stat("act") == len(servers))
 found = {}
 with ThreadPoolExecutor(200) as pool:
     asked = hold(pool, 0)

@@ -6,8 +6,16 @@ import { documentsOn, labSpecs } from "../../unit/support/rendered";
 export const stdin = (plan: Planned, name: string) =>
   inspect(plan.named(name).inputs.stdin).value as string;
 
-export const labHost = (plan: Planned, host: string) =>
-  labSpecs(plan).get(`lab-host-${host}`) as { addresses: Record<string, string>; role: string };
+export function secretOf(plan: Planned, host: string, name: string): string {
+  const store = JSON.parse(stdin(plan, `base-secrets-${host}`)) as Record<
+    string,
+    { value: string }
+  >;
+  return store[name]!.value;
+}
+
+/** The image of the lab that `init` writes. It has the packages of every role, and the code of both releases. */
+export const openImage = (): Promise<Image> => Image.open("controller-compute-network-storage");
 
 /** A step without its script, because an image has no service manager. That of acme stays: it writes a file that HAProxy needs. */
 export function filesOnly(document: Document): string {
@@ -16,14 +24,16 @@ export function filesOnly(document: Document): string {
   );
 }
 
-/** A host before its first step: its image with its name, its addresses, the runner and its secrets. */
+/** A host before its first step: the image with its name, its addresses, the runner and its secrets. */
 export async function hostImage(
   plan: Planned,
   host: string,
   prepare?: (image: Image) => void,
 ): Promise<Image> {
-  const { addresses, role } = labHost(plan, host);
-  const image = await Image.open(role);
+  const { addresses } = labSpecs(plan).get(`lab-host-${host}`) as {
+    addresses: Record<string, string>;
+  };
+  const image = await openImage();
   try {
     image.must(`hostname ${host}`);
     for (const address of new Set(Object.values(addresses)))

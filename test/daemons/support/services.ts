@@ -1,11 +1,8 @@
-import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { DEBIANS_RELEASE } from "../../../components/config/release";
 import { RUNNER } from "../../../components/core/document";
-import { scriptPath } from "../../../components/util/paths";
 import { dropInPath } from "../../../components/util/render";
-import { older } from "../../unit/support/clouds";
+import { development } from "../../unit/support/clouds";
 import type { Image } from "../../unit/support/image";
 import { planOf } from "../../unit/support/plan";
 import { documentsOn, filesOn } from "../../unit/support/rendered";
@@ -31,17 +28,13 @@ export async function controllerWith(
   release: string,
   services: readonly string[],
 ): Promise<Controller> {
-  const plan = await planOf({ ...older.options, release });
+  const plan = await planOf({ ...development.options, release });
   const files = filesOn(plan, "ctl1");
   const unit = (name: string) =>
     (files.get(dropInPath(name)) ?? files.get(`/etc/systemd/system/${name}.service`))!.content;
   const prefix = /^Environment=VIRTUAL_ENV=(.*)\/$/m.exec(unit("keystone"))?.[1] ?? "/usr";
   const place = "--no-defaults --user=mysql --datadir=/tmp/db";
   const image = await hostImage(plan, "ctl1", (image) => {
-    if (release !== DEBIANS_RELEASE) {
-      const build = [scriptPath("release/build.py"), prefix, scriptPath(`release/${release}.txt`)];
-      image.unpack(execFileSync("python3", ["-B", ...build], { encoding: "utf8" }).trim(), prefix);
-    }
     for (const document of documentsOn(plan, "ctl1"))
       if (document.files && services.includes(document.step.service))
         image.must(RUNNER, filesOnly(document));
