@@ -67,13 +67,12 @@ async function refuses(t: ExecutionContext, reason: RegExp, ...variables: string
   t.regex(said, reason);
   t.notRegex(said, /\n\s+at |promises? (was|were) still active/);
   t.deepEqual([ran, world.lab()], [[], []]);
+  const after = await resources();
   t.deepEqual(
-    (await resources())
-      .filter((each, i) => !isDeepStrictEqual(each, before[i]))
-      .map(({ urn }) => urn),
+    after.filter((each, i) => !isDeepStrictEqual(each, before[i])).map(({ urn }) => urn),
     [],
   );
-  t.is((await resources()).length, before.length);
+  t.is(after.length, before.length);
 }
 
 const metal = readStackFile("Pulumi.production.example.yaml");
@@ -211,7 +210,7 @@ test.serial("repair: a change that was killed half way, and is then taken back",
   await configure({ "secretVersions.keystone-db": 2 });
   await interrupt("SIGKILL", "keystone-configure-ctl1", "pulumi", ...UP);
   await project.pulumi("cancel", "--yes", "--stack", STACK);
-  await configure();
+  await configure({ consent: ["remove secretVersions.keystone-db"] });
   const { status, said, ran } = await up();
   t.is(status, 0, said);
   for (const step of ["base-secrets-ctl1", "keystone-configure-ctl1", "keystone-start-ctl1"])

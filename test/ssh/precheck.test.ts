@@ -16,7 +16,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import test from "ava";
-import type { Cloud } from "../../components/config";
+import { type Cloud, networkNames } from "../../components/config";
 import {
   isReached,
   type Facts,
@@ -37,6 +37,9 @@ const keyPair = (name: string): ReturnType<typeof sshKeyPair> =>
 const key = keyPair("deployer");
 /** With characters that shells and curl treat specially. */
 const PASSWORD = `Bmc-"pass\\word'$1`;
+
+/** ping gets no answer from it. */
+const BROADCAST = "127.255.255.255";
 
 let openPort: number;
 let facts: Facts;
@@ -114,6 +117,18 @@ async function redfishServer(address: string): Promise<Server> {
   return server;
 }
 
+/** A host pings its peers and the VIPs, and this machine may have a route to those of the example. */
+function onLoopback(example: Cloud): Cloud {
+  const hosts = example.hosts.map((host) => ({
+    ...host,
+    addresses: {
+      ...host.addresses,
+      ...Object.fromEntries(networkNames.map((name, i) => [name, `127.0.${i + 1}.${host.id}`])),
+    },
+  }));
+  return { ...example, hosts, vips: { ...example.vips, internal: BROADCAST, public: BROADCAST } };
+}
+
 test.before(async () => {
   // The package's folder for privilege separation, which a boot would make.
   if (process.getuid?.() === 0) mkdirSync("/run/sshd", { recursive: true });
@@ -144,7 +159,7 @@ test.before(async () => {
     "hosts[1].bmc.fingerprint",
     new X509Certificate(readFileSync(at("bmc.pem"))).fingerprint256,
   );
-  cloud = parsedCloud(raw, "precheck");
+  cloud = onLoopback(parsedCloud(raw, "precheck"));
 
   const trap = at("bin");
   execFileSync("mkdir", ["-p", trap]);
@@ -157,6 +172,8 @@ test.before(async () => {
   chmodSync(join(trap, "ipmitool"), 0o755);
   process.env.PATH = `${trap}:${process.env.PATH ?? ""}`;
 
+  // Other test files run a precheck too.
+  mkdirSync((process.env.TMPDIR = at("tmp")));
   before = listing();
   facts = await gather(cloud, {
     privateKey: key.privateKey,
@@ -182,8 +199,11 @@ test("a host that can be reached says what it is", (t) => {
   t.true(ctl1.links.some(({ name, mtu }) => name === "lo" && mtu > 1500));
   t.true(ctl1.addresses.some(({ nic, address }) => nic === "lo" && address === "127.0.0.1"));
   t.true(ctl1.listeners.some(({ port }) => port === openPort));
-  // Nobody of the example's is there.
-  t.true(ctl1.pings.length > 0 && ctl1.pings.every(({ small }) => !small));
+  t.true(ctl1.pings.length > 2);
+  t.deepEqual(
+    ctl1.pings.filter(({ small }) => !small).map(({ to }) => to),
+    [BROADCAST],
+  );
 });
 
 test("another host key and a key that is refused are told apart", (t) => {

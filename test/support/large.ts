@@ -96,6 +96,8 @@ export class LargeSite {
       fs.rmSync(to, { force: true, recursive: true });
       // The scripts stay where a World hides the real lab, and where the packages count as installed.
       if (["node_modules", "scripts"].includes(name)) fs.renameSync(path.join(linked, name), to);
+      // An earlier version would build its own engine, where none can be downloaded.
+      else if (name === "toolchain") fs.symlinkSync(path.join(PACKAGE, name), to);
       else execFileSync("cp", ["-a", path.join(checkout, name), to]);
     }
     fs.rmSync(linked, { recursive: true });
