@@ -9,6 +9,7 @@ import { grouped, some } from "../../components/util/text";
 import { APT_SCRIPTS, aptParams } from "../../components/hosts/base/apt";
 import { runsEnvironment, updatedUnits } from "../../components/operations/updates/updates";
 import { hasEnvironment, lockOf } from "../../components/release/environment";
+import { patchedPackages } from "../../components/release/patches";
 
 const SECONDS = 1800;
 
@@ -49,11 +50,8 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
       const services = running.map((each) => [each.name, ...packagesOf(each)].join(" "));
       const lines = await ask(host, "updates/survey.sh", {
         patched: scriptFile("lib/patched.py"),
-        patched_packages: hasEnvironment(cloud)
-          ? []
-          : "cinder glance keystone keystonemiddleware neutron nova octavia pymysql"
-              .split(" ")
-              .map((name) => `python3-${name}`),
+        patched_packages: hasEnvironment(cloud) ? [] : patchedPackages(),
+        patched_table: scriptFile("lib/patched.json"),
         services,
       });
       return { host, lines, update: hostUpdate(running, lines) };

@@ -12,7 +12,7 @@ import { readText } from "../config/text-file";
 export const RUNNER = "/usr/local/sbin/openstack-ha-step";
 /** scripts/lib/freeze.py on a host. */
 export const FREEZE = "/usr/local/lib/openstack-ha/freeze.py";
-/** The folder of scripts/lib/sitecustomize.py on a host. */
+/** The folder of the patches on a host. */
 export const PYTHON_PATH = "/usr/local/lib/openstack-ha/python";
 /** scripts/lib/patched.py on a host. */
 export const PATCHED = "/usr/local/lib/openstack-ha/patched.py";

@@ -2,7 +2,7 @@ import { presentHosts } from "../config";
 import { type Purposes, service, servicesIn } from "../core/catalogue";
 import type { Context } from "../core/context";
 import { remember } from "../util/once";
-import { type MoveStage, scriptFile, type Stage, type StepContent } from "../core/document";
+import { type MoveStage, type Stage, type StepContent } from "../core/document";
 import { jobUnit } from "../core/jobs";
 import { hostsRunning } from "../core/runs-on";
 import type { Order, PlannedStep } from "./order";
@@ -10,13 +10,13 @@ import type { Service } from "../core/service";
 import type { Host } from "../core/host";
 import { ENVIRONMENTS, hasEnvironment, programPath } from "../release/environment";
 import { type Direction, directionOf, type History } from "../release/history";
+import { migrationVariables } from "../release/patches";
 import { haltsOf, switchOrder } from "../release/upgrade";
 
-const RESUMABLE = "/usr/local/lib/openstack-ha/resumable";
-
 const migration = (commands: readonly string[]): StepContent => ({
-  files: { [`${RESUMABLE}/sitecustomize.py`]: { content: scriptFile("release/resumable.py") } },
-  params: { commands, resumable: RESUMABLE },
+  // Of 0.5.0.
+  absent: ["/usr/local/lib/openstack-ha/resumable/sitecustomize.py"],
+  params: { commands, variables: migrationVariables() },
 });
 
 /**

@@ -1,21 +1,14 @@
+import * as path from "node:path";
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import type { Secrets } from "../secrets";
-import {
-  asRoot,
-  FREEZE,
-  PATCHED,
-  PYTHON_PATH,
-  RUNNER,
-  scriptFile,
-  sortedJson,
-} from "../core/document";
+import { asRoot, FREEZE, RUNNER, scriptFile, sortedJson } from "../core/document";
 import { stretched } from "../core/time";
 import { type Host, withMachine } from "../core/host";
 import type { SharedTexts } from "./shared-texts";
 import { supervised } from "./supervisor";
 import type { Journal } from "../core/journal";
-import { PATCHES } from "../release/patches";
+import { patchFiles } from "../release/patches";
 
 /** The program that runs steps on a host (scripts/lib/step.py), and the secrets that the steps name. */
 
@@ -124,8 +117,12 @@ const DISCONNECT = "/usr/local/lib/openstack-ha/disconnect.py";
 
 function joinedScripts(): string {
   const read = (name: string): string => scriptFile(`lib/${name}`);
+  const install = (mode: string, target: string, content: string): string => {
+    const end = `END_OF_${path.basename(target).toUpperCase().replace(/\W/g, "_")}`;
+    return `install_file ${mode} ${target} <<'${end}'\n${content}${end}\n`;
+  };
   const here = (mode: string, target: string, name: string): string =>
-    `install_file ${mode} ${target} <<'END_OF_${name.toUpperCase().replace(/\W/g, "_")}'\n${read(name)}END_OF_${name.toUpperCase().replace(/\W/g, "_")}\n`;
+    install(mode, target, read(name));
   return [
     read("install.sh"),
     "want_packages jq python3",
@@ -134,12 +131,7 @@ function joinedScripts(): string {
       (name) => here("644", `/usr/local/lib/openstack-ha/${name}`, name),
     ),
     here("644", FREEZE, "freeze.py"),
-    // Each before those that import it.
-    here("644", `${PYTHON_PATH}/after_import.py`, "after_import.py"),
-    ...PATCHES.map(({ name }) => here("644", `${PYTHON_PATH}/${name}.py`, `patches/${name}.py`)),
-    here("644", `${PYTHON_PATH}/sitecustomize.py`, "sitecustomize.py"),
-    here("644", "/usr/local/lib/python3.13/dist-packages/openstack_ha.pth", "openstack_ha.pth"),
-    here("755", PATCHED, "patched.py"),
+    ...patchFiles().map(({ content, file, mode }) => install(mode, file, content)),
     here("755", DISCONNECT, "disconnect.py"),
     here("755", RUNNER, "step.py"),
     "finish",

@@ -1,5 +1,5 @@
 import { type Cloud, otherControllers } from "../config";
-import { type Check, scriptFile, type StepContent, withParams } from "../core/document";
+import { type Check, type StepContent, withParams } from "../core/document";
 import type { Upgrade } from "../core/operations";
 import { localUrl, peerUrl, vipUrl } from "../core/url";
 import type { Host } from "../core/host";
@@ -15,8 +15,8 @@ import {
   type StagePlan,
   tcp,
 } from "../core/service";
-import { checksPatches, commandFiles } from "../release/environment";
-import { patchLines } from "../release/patches";
+import { commandFiles } from "../release/environment";
+import { formerFiles, patchLines, patchVariable } from "../release/patches";
 import { others } from "../secrets/versions";
 import { identityFile } from "../security/identities";
 import { listenAddress } from "../core/ports";
@@ -33,14 +33,6 @@ import {
   uwsgiIni,
 } from "./oslo";
 
-/** A module that changes upstream's code in an API. The API doesn't start if that code is not the expected one. */
-interface Patch {
-  /** Of its file in the service's folder, without `.py`. */
-  readonly name: string;
-  /** Default: in every cloud. */
-  readonly when?: (cloud: Cloud) => boolean;
-}
-
 /** An API as HAProxy offers it. */
 interface Api extends Partial<Frontend> {
   readonly port: number;
@@ -51,11 +43,10 @@ interface Api extends Partial<Frontend> {
    * How uWSGI runs it in Debian's unit, by default with `workers.apiProcesses` and `workers.apiThreads`. Leave it out for an API that
    * is one of the `daemons`.
    */
-  readonly uwsgi?: Partial<Omit<Uwsgi, "patches" | "preload">> &
+  readonly uwsgi?: Partial<Omit<Uwsgi, "preload">> &
     Pick<Uwsgi, "program" | "unit"> & {
       readonly minProcesses?: (cloud: Cloud) => number;
       readonly preload?: readonly string[] | ((cloud: Cloud) => readonly string[]);
-      readonly patches?: readonly Patch[];
     };
 }
 
@@ -149,8 +140,6 @@ export function apiService(args: ApiServiceArgs): Service {
   // Without its type, an API refuses all application credentials that have access rules.
   const accessRules = { keystone_authtoken: { service_type: apis[0]!.endpoint!.type } };
 
-  const allPatches = programs.flatMap(({ patches = [] }) => patches);
-
   const environment = (cloud: Cloud, unit: string): string[] => [
     ...trusting(cloud),
     ...(args.privileged?.includes(unit)
@@ -165,10 +154,6 @@ export function apiService(args: ApiServiceArgs): Service {
 
   const files = (cloud: Cloud, host: Host): ServiceFiles => ({
     ...args.files?.(cloud),
-    ...mapped(patchesIn(cloud, allPatches), (patch) => [
-      patchPath(patch),
-      { content: scriptFile(`${name}/${patch.name}.py`) },
-    ]),
     [conf]: {
       content: merged([args.conf(cloud, host), accessRules]),
       mode: "0640",
@@ -179,19 +164,23 @@ export function apiService(args: ApiServiceArgs): Service {
       file,
       { content: sections(cloud), mode: "0640", group: name, options: args.options },
     ]),
-    ...mapped(programs, ({ ini, patches, preload = [], ...app }) => [
+    ...mapped(programs, ({ ini, preload = [], ...app }) => [
       ini,
       {
         content: uwsgiIni(cloud, {
           account: name,
           ...app,
           ...workersOf(cloud, app),
-          patches: patchesIn(cloud, patches).map(patchPath),
+          options: [
+            ...(app.options ?? []),
+            // The unit has it too. But uWSGI may start again with this file before systemd has read a changed unit.
+            ...patchVariable(cloud, app.unit, "apis").map((each) => `env = ${each}`),
+          ],
           preload: typeof preload === "function" ? preload(cloud) : preload,
         }),
       },
     ]),
-    ...mapped(programs, ({ unit, port, ini, patches }) => [
+    ...mapped(programs, ({ unit, port, ini }) => [
       dropInPath(unit),
       {
         content: uwsgiDropIn(
@@ -200,7 +189,6 @@ export function apiService(args: ApiServiceArgs): Service {
           port,
           ini,
           ...environment(cloud, unit),
-          ...patchCheck(cloud, patches),
           ...environmentLine(cloud),
         ),
       },
@@ -281,7 +269,6 @@ export function apiService(args: ApiServiceArgs): Service {
       {
         files: [
           ...(args.paths ?? []),
-          ...allPatches.map(patchPath),
           conf,
           ...Object.keys(moreConf),
           ...programs.map(({ ini }) => ini),
@@ -342,6 +329,7 @@ export function apiService(args: ApiServiceArgs): Service {
               ),
               proxied: vipUrl(cloud, "internal", mainPort, mainCheck),
             }),
+            ...formerFiles(...ownUnits),
             secrets,
             script: [args.start ? `${name}/start.sh` : "lib/start-units.sh", "lib/await-proxy.sh"],
           };
@@ -358,19 +346,6 @@ export function apiService(args: ApiServiceArgs): Service {
 }
 
 const HEALTHCHECK = "/healthcheck";
-
-function patchesIn(cloud: Cloud, patches: readonly Patch[] = []): Patch[] {
-  return patches.filter(({ when }) => when?.(cloud) ?? true);
-}
-
-function patchPath({ name }: Patch): string {
-  return `/usr/local/lib/openstack-ha/${name}.py`;
-}
-
-function patchCheck(cloud: Cloud, patches?: readonly Patch[]): string[] {
-  const names = patchesIn(cloud, patches).map(({ name }) => name);
-  return names.length > 0 ? [checksPatches(cloud, ...names)] : [];
-}
 
 function workersOf(
   cloud: Cloud,

@@ -3,7 +3,7 @@ import { OTHER } from "../config/secret-names";
 import { REQUEST_SECONDS, timeoutsOf } from "../config/timeouts";
 import type { ServiceFiles } from "../core/service";
 import { CHECK_AGENT } from "../ha/haproxy/haproxy";
-import { FREEZE, PYTHON_PATH } from "../core/document";
+import { FREEZE } from "../core/document";
 import type { Host } from "../core/host";
 import { type IniSections, lines, MANAGED, secret } from "../util/render";
 import { hasEnvironment, prefix, programPath } from "../release/environment";
@@ -216,8 +216,6 @@ export interface Uwsgi {
    * of the rules.
    */
   readonly loadPolicy?: string;
-  /** Files of Python that change the preloaded modules. */
-  readonly patches?: readonly string[];
   readonly processes: number;
   readonly threads: number;
   /** Further options, as Debian's file has them. */
@@ -270,7 +268,6 @@ export function uwsgiIni(cloud: Cloud, app: Uwsgi): string {
       ...(app.preload ?? []).map((module) => `shared-pyimport = ${module}`),
       ...(app.options ?? []),
     ].sort(),
-    ...(app.patches ?? []).map((file) => `shared-pyimport = ${file}`),
     // Last, so that it covers the modules above.
     `shared-pyimport = ${FREEZE}`,
   ].join("\n")}\n`;
@@ -299,21 +296,9 @@ export function environmentLine(cloud: Cloud): string[] {
   return hasEnvironment(cloud) ? [`Environment=VIRTUAL_ENV=${prefix(cloud)}/`] : [];
 }
 
-/** The line of a unit that makes its Python load scripts/lib/sitecustomize.py. */
-export const SITECUSTOMIZE = `Environment=PYTHONPATH=${PYTHON_PATH}`;
-
-/** What the unit of every daemon has. */
-function daemonLines(name: string): string[] {
-  const driver = "/usr/lib/python3/dist-packages/oslo_messaging/_drivers/amqpdriver.py";
-  return [
-    // The queue manager knows it by its name.
-    `Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=${name}`,
-    SITECUSTOMIZE,
-    // Debian's oslo.messaging looks for the answer to a call only twice a second, and to start a server (VM) takes 20 calls. An update of
-    // the package would undo the change if it were made once.
-    `ExecStartPre=-+/usr/bin/sed -i "s/time.sleep(0.5)/time.sleep(0.02)/" ${driver}`,
-  ];
-}
+/** The queue manager knows a daemon by its name. */
+const processName = (name: string): string =>
+  `Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=${name}`;
 
 /** What a drop-in changes of a unit of Debian's. */
 export function dropIn(name: string, command: string, ...options: readonly string[]): string {
@@ -325,7 +310,7 @@ export function dropIn(name: string, command: string, ...options: readonly strin
     "[Service]",
     "ExecStart=",
     `ExecStart=${command}`,
-    ...daemonLines(name),
+    processName(name),
     ...options,
   );
 }
@@ -385,7 +370,7 @@ export function daemonUnit(
     `Group=${account}`,
     `WorkingDirectory=/var/lib/${account}`,
     `ExecStart=${command}`,
-    ...daemonLines(name),
+    processName(name),
     ...options,
     "Restart=always",
     "RestartSec=1",

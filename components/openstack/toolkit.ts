@@ -6,6 +6,7 @@ import { findService } from "../core/catalogue";
 import { callback } from "../core/extension";
 import type { Service } from "../core/service";
 import { vipUrl } from "../core/url";
+import { patchLines } from "../release/patches";
 import { sandbox, trusting } from "../security/sandbox";
 import { apiService as anyApiService, type ApiServiceArgs as AllArgs } from "./api";
 import { daemonUnit } from "./oslo";
@@ -125,5 +126,5 @@ export function sandboxedUnit(
 ): string {
   const { account, command, name } = unit;
   const limits = [...trusting(cloud), ...sandbox(cloud, account)];
-  return daemonUnit(name, account, command, ...limits, ...options);
+  return daemonUnit(name, account, command, ...limits, ...patchLines(cloud, name), ...options);
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from importlib.machinery import PathFinder
 
@@ -22,9 +23,21 @@ def after_import(name: str) -> Callable[[Patch], Patch]:
 
     def register(patch: Patch) -> Patch:
         PATCHES.setdefault(name, []).append(patch)
+        if name in sys.modules:
+            patch(sys.modules[name])
         return patch
 
     return register
+
+
+def load(*always: str) -> None:
+    """Import these patches, and those that the unit names. sitecustomize calls it."""
+    for name in filter(None, [*always, *os.getenv("OPENSTACK_HA_PATCHES", "").split(",")]):
+        try:
+            __import__(name.replace("-", "_"))
+        except Exception as error:
+            # Python would report the error, and go on without the patch.
+            sys.exit(f"expected the patch {name} to load, got {error!r}. Fix: run ./cloud drift --repair")
 
 
 class Finder:
@@ -34,10 +47,10 @@ class Finder:
         if spec is None:
             return None
         loader: Any = spec.loader
-        load = loader.exec_module
+        execute = loader.exec_module
 
         def load_patched(module: Any) -> None:
-            load(module)
+            execute(module)
             for patch in PATCHES[name]:
                 patch(module)
 

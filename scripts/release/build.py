@@ -81,15 +81,6 @@ def dashboard(site: Path) -> None:
     run("use Python 3.15 or newer", sys.executable, "-B", "-c", TRANSLATE, site)
 
 
-def answer_sooner(site: Path) -> None:
-    """oslo.messaging looks for the answer to a call only twice a second, and to start a server takes 20 calls."""
-    driver = site / "oslo_messaging/_drivers/amqpdriver.py"
-    if driver.exists() and driver.read_text().count("time.sleep(0.5)") == 1:
-        driver.write_text(driver.read_text().replace("time.sleep(0.5)", "time.sleep(0.02)"))
-    else:
-        print("warning: oslo.messaging has changed, and stays as it is. New servers may start later", file=sys.stderr)
-
-
 def build(root: Path, home: Path, lock: Path, patches: Sequence[Path]) -> None:
     site = root / SITE
     uv_pip(
@@ -111,7 +102,6 @@ def build(root: Path, home: Path, lock: Path, patches: Sequence[Path]) -> None:
     for name in OF_HOST:
         link(site / name, f"/usr/lib/python3/dist-packages/{name}")
     apply_fixes(site, patches)
-    answer_sooner(site)
     run("let ./cloud update --lock write the lock file, and check updates.patches", sys.executable, HERE.parent / "lib/patched.py", site)
     programs(root, home)
     root_helpers(root, home)

@@ -3,6 +3,7 @@
 
 import argparse
 import functools
+import json
 import re
 import subprocess
 import sys
@@ -18,8 +19,13 @@ from installer import HERE, uv_pip  # noqa: E402
 LEAST = re.compile(r"^([\w.-]+)>=(\d[\w.]*)", re.MULTILINE)
 # Data, with a date for a version.
 DATED = {"certifi", "pytz", "tzdata"}
-# Those of scripts/lib/patched.py.
-PATCHED = ("glance", "horizon", "keystone", "neutron", "nova", "octavia")
+# The packages that we patch.
+PATCHED = {
+    file.split("/")[0].replace("_", "-")
+    for patch in json.loads((HERE.parent / "lib/patched.json").read_text()).values()
+    for file in patch["expects"]
+    if not patch.get("onlyDebian")
+}
 
 # A name and a version.
 Least = list[tuple[str, str]]

@@ -1,19 +1,18 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { scriptFile } from "../../components/core/document";
+import { PYTHON_PATH } from "../../components/core/document";
+import { runnerScript } from "../../components/hosts/runner";
 import { Image } from "../unit/support/image";
 
 test("nova-compute drops the requests for a server that has left, and no others", async (t) => {
-  const image = await Image.open("compute");
+  const image = await Image.open("controller-compute-network-storage");
   t.teardown(() => {
     image.close();
   });
-  image.must("cat >/tmp/program.py", scriptFile("nova-compute/nova-compute.py"));
-  for (const name of ["ceph_snapshots.py", "live_copies.py"])
-    image.must(`cat >/tmp/${name}`, scriptFile(`nova-compute/${name}`));
+  image.must("sh -s", runnerScript());
   const said = image.must(
-    "PYTHONPATH=/tmp python3 - /tmp/program.py",
+    `PYTHONPATH=${PYTHON_PATH} OPENSTACK_HA_PATCHES=nova-compute python3 -`,
     fs.readFileSync(path.join(__dirname, "old_requests.py"), "utf8"),
   );
   t.deepEqual(

@@ -1,11 +1,9 @@
-"""Send old requests to Debian's nova-compute, as the program in the argument starts it, and print those that reach Nova's manager."""
+"""Send old requests to Debian's nova-compute, and print those that reach Nova's manager."""
 
-import runpy
-import sys
 from unittest import mock
 
+import nova.cmd.compute  # noqa: F401
 from nova import context, objects, rpc
-from nova.cmd import compute
 
 REQUESTS = ("stop_instance", "shelve_instance", "shelve_offload_instance", "rescue_instance", "start_instance")
 
@@ -32,5 +30,4 @@ def main() -> None:
                 print(f"reached: {name} {host}")
 
 
-compute.main = main
-runpy.run_path(sys.argv[1])
+main()

@@ -1,7 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
-import { scriptFile } from "../../components/core/document";
+import { PYTHON_PATH } from "../../components/core/document";
+import { runnerScript } from "../../components/hosts/runner";
 import { openImage } from "./support/planned";
 
 // Neutron renders and starts the real HAProxy, on the loopback of a network namespace. Its own handler reads what arrives.
@@ -37,18 +38,19 @@ test("a server can ask only as itself, also through a proxy that ran before the 
     "cat >/tmp/ask.py",
     fs.readFileSync(path.join(__dirname, "support/metadata.py"), "utf8"),
   );
-  const ask = (program: string): Record<string, string> => {
-    image.must("cat >/tmp/agent.py", program);
+  image.must("sh -s", runnerScript());
+  const ask = (patch: string): Record<string, string> => {
+    const variables = `PYTHONPATH=${PYTHON_PATH} OPENSTACK_HA_PATCHES=${patch}`;
     const requests = JSON.stringify(Object.values(CASES).map(([text]) => text));
-    const output = image.must("python3 /tmp/ask.py /tmp/agent.py", requests);
+    const output = image.must(`${variables} python3 /tmp/ask.py`, requests);
     const results = JSON.parse(output.trim().split("\n").at(-1)!) as string[];
     return Object.fromEntries(Object.keys(CASES).map((name, i) => [name, results[i]!]));
   };
-  const unguarded = ask("from neutron.cmd.agents import ovn_metadata\novn_metadata.main()\n");
+  const unguarded = ask("");
   t.is(unguarded["a long method"], "192.0.2.7 in other-network");
   // That proxy still runs.
   t.deepEqual(
-    ask(scriptFile("neutron-metadata/agent.py")),
+    ask("metadata-agent"),
     Object.fromEntries(Object.entries(CASES).map(([name, [, result]]) => [name, result])),
   );
 });

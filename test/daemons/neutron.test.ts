@@ -45,6 +45,8 @@ function start(name: string, without = "nothing"): void {
     each!.replace(new RegExp(`,?${without}`), ""),
   );
   const command = /^ExecStart=(.+)/m.exec(unit)![1]!;
+  // uWSGI's file names the patches too.
+  current!.image.must("sed -i '/^env = OPENSTACK_HA_PATCHES/d' /etc/neutron/neutron-api-uwsgi.ini");
   startDaemon(current!.image, name, `env ${variables.join(" ")} ${command}`);
 }
 

@@ -73,7 +73,6 @@ for (const release of RELEASES) {
   });
 
   test.serial(`${release}: nova-compute tells a root disk by its mapping`, (t) => {
-    current!.image.must("cat >/tmp/live_copies.py", scriptFile("nova-compute/live_copies.py"));
     t.deepEqual(current!.probe("root_disks.py"), {
       image: true,
       volume: false,

@@ -51,7 +51,7 @@ test.after.always(() => {
 test("a daemon's broken TLS connection breaks no other", (t) => {
   for (const threads of ["native", "eventlet"]) {
     const command = `/opt/openstack/*/bin/python3 -W ignore /tmp/program.py /tmp/peer.pem ${threads}`;
-    // When Debian's Python passes this, sitecustomize.py can go.
+    // When Debian's Python passes this, the patch tls_errors can go.
     t.regex(image.run(command).output, /BrokenPipeError/, threads);
     t.is(image.must(`${environmentOf("nova-api")} ${command}`), "answer\n", threads);
   }

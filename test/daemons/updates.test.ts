@@ -46,6 +46,7 @@ function run(image: Image, name: string, more: Record<string, string | string[]>
 const survey = (image: Image) =>
   run(image, "survey.sh", {
     patched: scriptFile("lib/patched.py"),
+    patched_table: scriptFile("lib/patched.json"),
     patched_packages: ["python3-neutron", "python3-nova"],
     services: ["demo demo"],
   });

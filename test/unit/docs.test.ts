@@ -22,6 +22,7 @@ import { advisoryTables } from "./support/advisories";
 import { effectsOfOptions } from "./support/effects";
 import { meaningsIn, meaningTables } from "./support/meanings";
 import { orderTable } from "./support/order";
+import { expectedSource, patchSections } from "./support/patches";
 import { planOf } from "./support/plan";
 import { optionsReference, policiesTable, reference } from "./support/reference";
 
@@ -92,6 +93,12 @@ test("docs/changes.md lists the changes that are refused or need consent", (t) =
 test("docs/advisories.md lists those of advisories.toml", (t) => {
   const file = "docs/advisories.md";
   isCurrent(t, file, withSections(read(file), advisoryTables()));
+});
+
+test("docs/patches.md and the expected source are those of the table of patches", (t) => {
+  const file = "docs/patches.md";
+  isCurrent(t, file, withSections(read(file), { patches: patchSections() }));
+  isCurrent(t, "scripts/lib/patched.json", expectedSource());
 });
 
 test("docs/faults.md has the measured faults with the timers of real servers", (t) => {

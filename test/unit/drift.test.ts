@@ -2,8 +2,8 @@ import { setTimeout } from "node:timers/promises";
 import { createHash } from "node:crypto";
 import test from "ava";
 import * as fc from "fast-check";
-import { FREEZE, PATCHED, PYTHON_PATH, RUNNER } from "../../components/core/document";
-import { PATCHES } from "../../components/release/patches";
+import { FREEZE, RUNNER } from "../../components/core/document";
+import { patchFiles } from "../../components/release/patches";
 import { runnerScript } from "../../components/hosts/runner";
 import { sortedJson } from "../../components/core/document";
 import { findingsInCloud } from "../../cli/operations/drift/cloud";
@@ -97,12 +97,7 @@ test("the runner is compared by the files of the script that brings it", (t) => 
         "0644",
       ]),
       [FREEZE, "0644"],
-      ...["after_import", ...PATCHES.map(({ name }) => name), "sitecustomize"].map((name) => [
-        `${PYTHON_PATH}/${name}.py`,
-        "0644",
-      ]),
-      ["/usr/local/lib/python3.13/dist-packages/openstack_ha.pth", "0644"],
-      [PATCHED, "0755"],
+      ...patchFiles().map(({ file, mode }) => [file, `0${mode}`]),
       ["/usr/local/lib/openstack-ha/disconnect.py", "0755"],
       [RUNNER, "0755"],
     ],

@@ -1,32 +1,17 @@
-import { execFileSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
+import * as path from "node:path";
 import test from "ava";
 import { DEBIANS_RELEASE, RELEASES } from "../../components/config/release";
-import { development } from "./support/clouds";
-import { planOf, stepsOf } from "./support/plan";
+import { runnerScript } from "../../components/hosts/runner";
+import { PATCHES } from "../../components/release/patch-table";
+import { patchFiles, sourceOf } from "../../components/release/patches";
+import { planOf } from "./support/plan";
+import { unitOf, withAllPatches } from "./support/patches";
+import { filesOf } from "./support/rendered";
+import { room } from "./support/runner";
 
 const read = (file: string) => fs.readFileSync(file, "utf8");
-
-const documented = read("docs/patches.md")
-  .split(/^### /m)
-  .slice(1)
-  .map((section) => ({
-    name: section.split("\n")[0]!,
-    facts: new Map(
-      [...section.matchAll(/^- \*\*(.+?):\*\* (.+)/gm)].map(([, key, text]) => [key!, text!]),
-    ),
-  }));
-
-/** patched.py doesn't check these. */
-const UNGUARDED = ["oslo.messaging", "resumable", "sitecustomize"];
-
-const guardedIn = (release: string) =>
-  documented
-    .filter(
-      ({ facts, name }) => facts.get("Releases")!.includes(release) && !UNGUARDED.includes(name),
-    )
-    .map(({ name }) => name)
-    .sort();
 
 /** Whether it assigns to a part of an imported module, calls a private method, or edits an installed file. */
 function isPatch(file: string): boolean {
@@ -45,16 +30,12 @@ function isPatch(file: string): boolean {
   return names.length > 0 && changes.test(text);
 }
 
-test("docs/patches.md says the same things of each patch", (t) => {
-  for (const { facts, name } of documented)
-    t.deepEqual(
-      [...facts.keys()],
-      ["What", "Why", "Code", "Releases", "Upstream's bug", "Drop it"],
-      name,
-    );
+test("upstream knows of each patch, or the table has a report", (t) => {
+  for (const { isPrivate, name, report, upstream } of PATCHES)
+    t.truthy(isPrivate ? report : (report ?? upstream), name);
 });
 
-test("docs/patches.md names each file that patches OpenStack, and no other", (t) => {
+test("the table names each file that patches OpenStack, and no other", (t) => {
   const sources = ["components", "scripts/lib", "scripts/release"]
     .flatMap((folder) =>
       fs
@@ -62,35 +43,52 @@ test("docs/patches.md names each file that patches OpenStack, and no other", (t)
         .map((file) => `${folder}/${file}`),
     )
     .filter((file) => /\.(?:py|sh|ts)$/.test(file));
-  const named = documented.flatMap(({ facts }) => facts.get("Code")!.match(/\w+\/[^`]+/g) ?? []);
+  // cinder_hosts.py only extends a class.
+  const named = PATCHES.filter(({ name }) => name !== "cinder_hosts").map(sourceOf);
   t.deepEqual(named.sort(), sources.filter(isPatch).sort());
 });
 
-for (const release of RELEASES) {
-  test(`an update of ${release} checks the patches of docs/patches.md`, (t) => {
-    const names = `set(RELIES_ON)${release === DEBIANS_RELEASE ? "" : " - ONLY_FOR_DEBIANS"}`;
-    const program = `from patched import *; print(*sorted(${names}), end="")`;
-    t.deepEqual(
-      execFileSync("python3", ["-Bc", program], { cwd: "scripts/lib", encoding: "utf8" }).split(
-        " ",
-      ),
-      guardedIn(release),
-    );
-  });
+test("the runner's script with all patches fits into the variable that the lab gets it in", (t) => {
+  const bytes = Buffer.byteLength(`LAB_RUNNER=${runnerScript()}`);
+  t.log(`${bytes} bytes`);
+  t.true(bytes < 128 * 1024);
+});
 
-  test.serial(`the units of ${release} check the patches of docs/patches.md (slow)`, async (t) => {
-    const plan = await planOf({
-      ...development.options,
-      release,
-      security: { tls: "required" },
-      physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
-      services: ["barbican", "octavia"],
-      octavia: { amphora: true },
-      volumeBackends: [{ name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" }],
+test("a daemon doesn't start without a patch, and imports nothing that eventlet patches later", (t) => {
+  const host = room(t);
+  for (const { content, file } of patchFiles()) host.write(`host/${path.basename(file)}`, content);
+  const start = (...names: string[]) =>
+    spawnSync("python3", ["-Bc", "import sys; print(*sys.modules)"], {
+      encoding: "utf8",
+      env: { ...process.env, PYTHONPATH: host.at("host"), OPENSTACK_HA_PATCHES: names.join() },
     });
-    const checked = stepsOf(plan)
-      .flatMap(({ stdin }) => [...stdin.matchAll(/ExecStartPre=\S+patched\.py \S+ ([\w -]+)/g)])
-      .flatMap(([, names]) => names!.split(" "));
-    t.deepEqual([...new Set(checked)].sort(), guardedIn(release));
+  const ofNova = PATCHES.filter(
+    ({ daemons, ownFile }) => !ownFile && daemons.some((name) => name.startsWith("nova")),
+  );
+  const { stdout } = start(...ofNova.map(({ name }) => name));
+  for (const name of ["nova_compute", "rpc_replies", "tls_errors"]) t.regex(stdout, RegExp(name));
+  t.notRegex(stdout, /\b(logging|socket|threading)\b/);
+  const failed = start("missing");
+  t.is(failed.stdout, "");
+  t.regex(failed.stderr, /expected the patch missing to load/);
+});
+
+for (const release of RELEASES)
+  test.serial(`the daemons of ${release} load and check what the table says (slow)`, async (t) => {
+    const files = filesOf(await planOf(withAllPatches(release)));
+    for (const { daemons, name, onlyDebian, ownFile } of PATCHES)
+      for (const daemon of daemons) {
+        const unit = unitOf(files, daemon === "apis" ? "placement-api" : daemon).content;
+        const names = (line: RegExp) => line.exec(unit)?.[1]!.split(/[ ,]/).includes(name) ?? false;
+        const isNeeded = release === DEBIANS_RELEASE || !onlyDebian;
+        t.is(names(/^ExecStartPre=\S+patched\.py \S+ (.*)/m), isNeeded, `${name} in ${daemon}`);
+        t.is(
+          names(/^Environment=OPENSTACK_HA_PATCHES=(.*)/m),
+          isNeeded && !ownFile,
+          `${name} in ${daemon}`,
+        );
+      }
+    for (const { content, path: file } of files)
+      if (content.includes("RABBIT__PROCESSNAME"))
+        t.regex(content, /^Environment=PYTHONPATH=/m, file);
   });
-}

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { PATCHES } from "../../components/release/patches";
+import { patchFiles } from "../../components/release/patches";
 import { runnerScript } from "../../components/hosts/runner";
 import {
   finish,
@@ -1146,11 +1146,7 @@ const LIBRARY_FILES = [
   "units.sh",
   "lib.sh",
   "freeze.py",
-  "after_import.py",
-  ...PATCHES.map(({ name }) => `${name}.py`),
-  "sitecustomize.py",
-  "openstack_ha.pth",
-  "patched.py",
+  ...patchFiles().map(({ file }) => path.basename(file)),
   "disconnect.py",
 ];
 const INSTALLED: Readonly<Record<string, string>> = {
@@ -1160,15 +1156,8 @@ const INSTALLED: Readonly<Record<string, string>> = {
       `host/local/lib/openstack-ha/${name}`,
     ]),
   ),
-  ...Object.fromEntries(
-    PATCHES.map(({ name }) => [
-      `patches/${name}.py`,
-      `host/local/lib/openstack-ha/python/${name}.py`,
-    ]),
-  ),
   "after_import.py": "host/local/lib/openstack-ha/python/after_import.py",
-  "openstack_ha.pth": "host/local/lib/python3.13/dist-packages/openstack_ha.pth",
-  "sitecustomize.py": "host/local/lib/openstack-ha/python/sitecustomize.py",
+  "patches/tls_errors.py": "host/local/lib/openstack-ha/python/tls_errors.py",
   "step.py": "host/local/sbin/openstack-ha-step",
 };
 

@@ -1,8 +1,10 @@
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
+import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
-import { scriptFile } from "../../components/core/document";
+import { PYTHON_PATH, scriptFile } from "../../components/core/document";
 import { cinder } from "../../components/openstack/cinder/cinder";
+import { migrationVariables, patchFiles } from "../../components/release/patches";
 import { room, step } from "./support/runner";
 
 const RULE = `+${"-".repeat(40)}+`;
@@ -84,14 +86,16 @@ class Cursor:
 
 test("a migration skips the changes of a schema that are there, and no other error", (t) => {
   const host = room(t);
-  host.write("host/sitecustomize.py", scriptFile("release/resumable.py"));
+  for (const { content, file } of patchFiles()) host.write(`host/${path.basename(file)}`, content);
+  const variables = migrationVariables().map((each) => each.replace(PYTHON_PATH, host.at("host")));
   fs.mkdirSync(host.at("host/pymysql"));
   host.write("host/pymysql/cursors.py", CURSORS);
   const goesOn = (statement: string, ...error: unknown[]): boolean => {
     const call = `Cursor().execute(*${JSON.stringify([statement, error])})`;
-    const env = { ...process.env, PYTHONPATH: host.at("host") };
     const script = `from pymysql.cursors import Cursor; ${call}`;
-    const { status, stderr } = spawnSync("python3", ["-Bc", script], { encoding: "utf8", env });
+    const { status, stderr } = spawnSync("env", [...variables, "python3", "-Bc", script], {
+      encoding: "utf8",
+    });
     t.regex(stderr, status === 0 ? /^done before: / : /^LookupError/m);
     return status === 0;
   };

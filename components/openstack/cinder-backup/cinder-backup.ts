@@ -2,6 +2,7 @@ import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, type IniSections, secret } from "../../util/render";
 import type { Service } from "../../core/service";
+import { patchLines } from "../../release/patches";
 import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { configFolder } from "../api";
@@ -87,7 +88,13 @@ export const cinderBackup: Service = {
             options: { namespaces: ["cinder"] },
           },
           [dropInPath(NAME)]: {
-            content: dropIn(NAME, command(cloud), ...PERSISTENT, ...trusting(cloud)),
+            content: dropIn(
+              NAME,
+              command(cloud),
+              ...PERSISTENT,
+              ...trusting(cloud),
+              ...patchLines(cloud, NAME),
+            ),
           },
         },
       }),

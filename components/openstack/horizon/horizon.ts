@@ -12,7 +12,7 @@ import { listenAddress } from "../../core/ports";
 import { sandbox } from "../../security/sandbox";
 import { offersTls, usesTls } from "../../core/tls-stages";
 import { schemaStage } from "../api";
-import { apiHosts, apisOnly, databaseTimeout, keystoneUrl, SITECUSTOMIZE } from "../oslo";
+import { apiHosts, apisOnly, databaseTimeout, keystoneUrl } from "../oslo";
 import { codeFolder, codeSettings, manageFile, staticFiles, staticFolder } from "./code";
 import { tempest } from "./tempest";
 
@@ -147,7 +147,6 @@ function horizonFiles(
       content: lines(
         "[Service]",
         ...(offersTls(cloud) ? ["RuntimeDirectory=apache2 lock/apache2"] : []),
-        SITECUSTOMIZE,
         ...patchLines(cloud, "apache2"),
         ...sandbox(cloud, "apache2", "/var/lib/openstack-dashboard", "/run/lock"),
       ),

@@ -3,6 +3,7 @@ import { type Check, withParams } from "../../core/document";
 import { dropInPath, type IniSections } from "../../util/render";
 import type { Service } from "../../core/service";
 import { WITH_CLUSTER } from "../../ha/pacemaker/operations";
+import { patchLines } from "../../release/patches";
 import { trusting } from "../../security/sandbox";
 import { keyOf, keyringPath } from "../../shared/ceph-client/ceph-client";
 import { FILE_SYSTEM } from "../../shared/ceph-mds/ceph-mds";
@@ -73,7 +74,13 @@ export const manilaShare: Service = {
           ...keyOf("manila", "manila"),
           [CONF]: { content: SECTIONS, mode: "0640", group: "manila" },
           [dropInPath(NAME)]: {
-            content: dropIn(NAME, command(cloud), ...PERSISTENT, ...trusting(cloud)),
+            content: dropIn(
+              NAME,
+              command(cloud),
+              ...PERSISTENT,
+              ...trusting(cloud),
+              ...patchLines(cloud, NAME),
+            ),
           },
         },
       }),

@@ -2,7 +2,8 @@ import type { Cloud } from "../../config";
 import { type Check, withParams } from "../../core/document";
 import { dropInPath, secret } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
-import { checksPatches, packagedFile, pythonProgram } from "../../release/environment";
+import { packagedFile, programPath } from "../../release/environment";
+import { formerFiles, patchLines } from "../../release/patches";
 import { identityFile, TRUST_CONTROLLERS } from "../../security/identities";
 import { usesTls } from "../../core/tls-stages";
 import { configFolder } from "../api";
@@ -15,7 +16,6 @@ import { METADATA_PORT } from "../nova/nova";
 
 const CONF = "/etc/neutron/neutron_ovn_metadata_agent.ini";
 const UNIT = "neutron-ovn-metadata-agent";
-const PROGRAM = "/usr/local/lib/openstack-ha/metadata-agent.py";
 
 const check: Check = (cloud) => ({
   params: { port: clientPort(cloud, "chassis"), units: [`${UNIT}.service`] },
@@ -42,7 +42,7 @@ export const neutronMetadata: Service = {
   ports: [],
   impacts: [
     {
-      files: [CONF, PROGRAM, `/etc/systemd/system/${UNIT}.service.d/*`],
+      files: [CONF, `/etc/systemd/system/${UNIT}.service.d/*`],
       how: "restarts",
       what: "the metadata agent",
       turns: false,
@@ -65,6 +65,7 @@ export const neutronMetadata: Service = {
     start: {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { files: Object.keys(metadataFiles(cloud)) }),
+        ...formerFiles(UNIT),
         script: "lib/start-units.sh",
       }),
     },
@@ -103,13 +104,12 @@ function metadataFiles(cloud: Cloud): ServiceFiles {
         unlisted: ["DEFAULT", "agent"],
       },
     },
-    [PROGRAM]: pythonProgram(cloud, "neutron-metadata/agent.py"),
     [dropInPath(UNIT)]: {
       content: dropIn(
         UNIT,
-        `${PROGRAM} --config-file ${CONF} --log-file /var/log/neutron/${UNIT}.log`,
+        `${programPath(cloud, UNIT)} --config-file ${CONF} --log-file /var/log/neutron/${UNIT}.log`,
         ...PERSISTENT,
-        checksPatches(cloud, "metadata-agent"),
+        ...patchLines(cloud, UNIT),
       ),
     },
   };

@@ -5,6 +5,7 @@ import { timeoutsOf } from "../../config/timeouts";
 import type { Service } from "../../core/service";
 import { vipUrl } from "../../core/url";
 import { hasEnvironment } from "../../release/environment";
+import { hasTenantVlans } from "../../release/patch-table";
 import { usesTls } from "../../core/tls-stages";
 import { apiService } from "../api";
 import { DESIGNATE_PORT, hasDesignate } from "../designate/pool";
@@ -26,9 +27,6 @@ export const NEUTRON_PORT = 9696;
 const CONF = "/etc/neutron/neutron.conf";
 const ML2 = "/etc/neutron/plugins/ml2/ml2_conf.ini";
 const MIGRATE = `neutron-db-manage --config-file ${CONF} --config-file ${ML2} upgrade`;
-
-const hasTenantVlans = ({ physicalNetworks }: Cloud): boolean =>
-  physicalNetworks.some(({ tenantVlans }) => tenantVlans);
 
 const api = apiService({
   name: "neutron",
@@ -60,7 +58,6 @@ const api = apiService({
           hasEnvironment(cloud) ? "neutron.server.api" : "neutron.cmd.server",
           "neutron.plugins.ml2.plugin",
         ],
-        patches: [{ name: "neutron_ring" }, { name: "neutron_vlans", when: hasTenantVlans }],
         threads: 1,
         options: [
           `pyargv = --config-file=${CONF} --config-file=${ML2}`,

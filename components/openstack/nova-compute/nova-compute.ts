@@ -1,17 +1,12 @@
 import { type Cloud, hostsWith } from "../../config";
 import { groupsOf } from "../../config/groups";
 import { once } from "../../util/once";
-import {
-  type Check,
-  scriptFile,
-  type StepContent,
-  withParams,
-  sortedJson,
-} from "../../core/document";
+import { type Check, type StepContent, withParams, sortedJson } from "../../core/document";
 import type { Host } from "../../core/host";
 import { dropInPath, type IniSections, lines, merged, secret, uuidFor } from "../../util/render";
 import { encrypted, type Service, type ServiceFiles, type Target, tcp } from "../../core/service";
-import { checksPatches, hasEnvironment, pythonProgram } from "../../release/environment";
+import { programPath } from "../../release/environment";
+import { formerFiles, patchLines } from "../../release/patches";
 import { others } from "../../secrets/versions";
 import { boundedFolder, boundedPaths, trusting } from "../../security/sandbox";
 import { usesTls } from "../../core/tls-stages";
@@ -35,13 +30,10 @@ import { cipherFile, migrationTls, QEMU_TLS, qemuTls, qemuTlsFiles } from "./tls
 import { computeAddresses } from "../../config/hosts";
 
 const CONF = "/etc/nova/nova.conf";
-const PROGRAM = "/usr/local/lib/openstack-ha/nova-compute.py";
-const LIVE_COPIES = "/usr/local/lib/openstack-ha/live_copies.py";
-const SNAPSHOTS = "/usr/local/lib/openstack-ha/ceph_snapshots.py";
 /** With this key nova (resize) and libvirt (live migration) log in as nova on the other compute hosts. */
 const MIGRATION_KEY = "/var/lib/nova/.ssh/id_ed25519";
 const KNOWN_HOSTS = "/etc/ssh/ssh_known_hosts";
-/** nova-compute.py reads it. */
+/** The patch nova-compute reads it. */
 const DISKS = "/etc/nova/disks-by-host.json";
 const GUESTS = "/etc/default/libvirt-guests";
 const HOOK = "/etc/libvirt/hooks/qemu";
@@ -160,9 +152,6 @@ export const novaCompute: Service = {
         `${OWN_FOLDER}/*`,
         "/etc/systemd/system/nova-compute.service.d/*",
         MIGRATION_KEY,
-        LIVE_COPIES,
-        PROGRAM,
-        SNAPSHOTS,
         ...boundedPaths("libvirtd"),
         ...boundedPaths("nova-compute"),
       ],
@@ -231,6 +220,7 @@ function start(target: Target): StepContent {
       reason: DRAINED,
       keys: keys.map((name) => `${name} ${uuidFor(cloud, name)}`),
     }),
+    ...formerFiles("nova-compute"),
     secrets: [...keys, accountOf(cloud)],
     script: ["nova-compute/start.sh", ...(usesTls(cloud) ? ["nova-compute/consoles.sh"] : [])],
   };
@@ -257,24 +247,13 @@ function novaComputeFiles(target: Target): ServiceFiles {
     [GUESTS]: { content: GUESTS_AT_SHUTDOWN },
     [dropInPath("libvirt-guests")]: { content: guestsOrder(host) },
     [KNOWN_HOSTS]: { content: knownHosts(cloud) },
-    [LIVE_COPIES]: { content: scriptFile("nova-compute/live_copies.py") },
-    [PROGRAM]: pythonProgram(cloud, "nova-compute/nova-compute.py"),
-    ...(!hasEnvironment(cloud) && {
-      [SNAPSHOTS]: { content: scriptFile("nova-compute/ceph_snapshots.py") },
-    }),
     [dropInPath("nova-compute")]: {
       content: dropIn(
         "nova-compute",
-        `${PROGRAM} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
+        `${programPath(cloud, "nova-compute")} --config-file ${confPath(host)} --log-file /var/log/nova/nova-compute.log`,
         ...PERSISTENT,
         ...trusting(cloud),
-        checksPatches(
-          cloud,
-          "nova-compute",
-          "live_copies",
-          ...(hasEnvironment(cloud) ? [] : ["ceph_snapshots"]),
-          "fail_builds",
-        ),
+        ...patchLines(cloud, "nova-compute"),
         // It starts the servers that ran before the host lost power. Without their disks they would end in ERROR.
         ...(cloud.ceph.enabled
           ? [

@@ -3,7 +3,6 @@ import type { Host } from "../../core/host";
 import { type IniSections, merged, secret } from "../../util/render";
 import type { Service } from "../../core/service";
 import { listenAddress } from "../../core/ports";
-import { offersTls } from "../../core/tls-stages";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";
@@ -68,7 +67,6 @@ const service = apiService({
         module: "nova.wsgi.osapi_compute",
         preload: preloading("nova.api.openstack.compute.wsgi"),
         threads: 1,
-        patches: [{ name: "nova_events", when: offersTls }, { name: "nova_locations" }],
         minProcesses: (cloud) => cloud.nova.minApiProcesses,
       },
     },

@@ -4,7 +4,7 @@ import { programUnit, unitPath } from "../../util/render";
 import { PROXIED, type Service, type ServiceFiles, tcp } from "../../core/service";
 import { localUrl } from "../../core/url";
 import { sandbox } from "../../security/sandbox";
-import { KEYSTONE_PORT, SITECUSTOMIZE } from "../oslo";
+import { KEYSTONE_PORT } from "../oslo";
 import { apacheConf, AUTHORITY, DISCOVERED, discoveryUrl, loginPaths, PORT, UNIT } from "./apache";
 import { patchLines } from "../../release/patches";
 
@@ -95,7 +95,6 @@ function files(cloud: Cloud, host: HostConfig): ServiceFiles {
         `RuntimeDirectory=${UNIT}`,
         // For QUOTED.apache.
         "Environment=NOTHING= LANG=C.UTF-8",
-        SITECUSTOMIZE,
         ...patchLines(cloud, "keystone", "apis"),
         ...sandbox(cloud, "keystone"),
       ),

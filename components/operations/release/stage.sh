@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2086
 # release: one service's check, expand, revert or contract. Commands are split into words.
 
-# run_commands [VARIABLE=VALUE]
+# run_commands [VARIABLE=VALUE...]
 run_commands() {
   local command commands
   mapfile -t commands < <(param commands)
@@ -42,7 +42,11 @@ stage_check() {
   fail "expected the upgrade check of $target to pass, got: ${said%.}. Fix: correct that, or set release back"
 }
 
-stage_expand() { run_commands "PYTHONPATH=$(param resumable)"; }
+stage_expand() {
+  local variables
+  mapfile -t variables < <(param variables)
+  run_commands "${variables[@]}"
+}
 
 stage_revert() {
   forget "stage = 'backup' OR (service = '$STEP_SERVICE' AND stage IN ('check', 'expand'))"

@@ -1,11 +1,10 @@
-"""Run the agent's program, but instead of the agent start only one network's proxy, on loopback.
+"""Start one network's proxy as the agent does, on loopback.
 
-Usage: metadata.py PROGRAM. Sends the JSON list of requests on stdin, and prints each status with who Neutron's handler thinks has asked.
+Sends the JSON list of requests on stdin, and prints each status with who Neutron's handler thinks has asked.
 """
 
 import http.client
 import json
-import runpy
 import socket
 import socketserver
 import sys
@@ -15,7 +14,6 @@ from unittest import mock
 
 from neutron.agent.linux import external_process
 from neutron.agent.ovn.metadata import driver, server_socket
-from neutron.cmd.agents import ovn_metadata
 from neutron.common import config
 from neutron.conf.agent import common
 from neutron.conf.agent.metadata import config as options
@@ -61,5 +59,4 @@ def main() -> None:
     print(json.dumps([ask(each) for each in json.load(sys.stdin)]))
 
 
-with mock.patch.object(ovn_metadata, "main", main):
-    runpy.run_path(sys.argv[1])
+main()

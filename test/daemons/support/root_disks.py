@@ -8,7 +8,7 @@ import nova.monkey_patch  # noqa: F401
 from nova import config, context, objects
 
 objects.register_all()
-sys.path.insert(0, "/tmp")
+sys.path.insert(0, "/usr/local/lib/openstack-ha/python")
 
 import live_copies  # noqa: E402
 

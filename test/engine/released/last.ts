@@ -48,6 +48,8 @@ const FIXED = [
   "instance-ha",
   // It tells a server on a volume by its root disk.
   "nova-compute",
+  // It loads its patch as all daemons do.
+  "neutron-metadata",
   // It frees the allocations of dead migrations.
   "unfinished",
   // Patches and settings that close advisories.
@@ -57,9 +59,7 @@ const FIXED = [
 const stepsOf = (...services: readonly string[]): string[] =>
   services.flatMap((name) => [`${name}-configure stdin`, `${name}-start stdin`]);
 
-/** With TLS, their units load the patches too. */
 const WITH_TLS = [
-  ...stepsOf("neutron-metadata"),
   // The gate before OVN's southbound database.
   "ovn-configure stdin",
   "tls-proxy-start stdin",

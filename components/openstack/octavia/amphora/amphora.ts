@@ -1,5 +1,4 @@
 import {
-  checksPatches,
   type Cloud,
   type HostConfig,
   hostStep,
@@ -46,8 +45,8 @@ const own = (name: string): string => `octavia/amphora/${name}`;
 
 const controllersOf = (cloud: Cloud): readonly HostConfig[] => hostsWith(cloud, "controller");
 
-function daemon(cloud: Cloud, name: string, program: string, ...options: string[]): string {
-  const command = `${program} --config-file ${CONF} --config-file ${IDS} --log-file /var/log/octavia/${name}.log`;
+function daemon(cloud: Cloud, name: string, ...options: string[]): string {
+  const command = `${programPath(cloud, name)} --config-file ${CONF} --config-file ${IDS} --log-file /var/log/octavia/${name}.log`;
   return sandboxedUnit(cloud, { account: "octavia", command, name }, ...options).replace(
     "After=network.target",
     `$& ${PORT_UNIT}.service`,
@@ -82,7 +81,7 @@ export const amphora: Service = hostStep({
   reads: { octavia: [CONF, IDS, PORT_FILE, `${CERTIFICATES}-client.pem`] },
   files: {
     ...Object.fromEntries(
-      ["amphora_worker", "balancers", "prepare", "repair", "roll"].map((name) => [
+      ["balancers", "prepare", "repair", "roll"].map((name) => [
         `${FOLDER}/${name}.py`,
         (cloud: Cloud) => pythonProgram(cloud, own(`${name}.py`)),
       ]),
@@ -99,19 +98,11 @@ export const amphora: Service = hostStep({
       daemon(
         cloud,
         "octavia-health-manager",
-        programPath(cloud, "octavia-health-manager"),
         // It would wait for ever for a child that the same signal has ended.
         "KillMode=mixed",
       ),
     [unitPath("octavia-worker")]: (cloud) =>
-      daemon(
-        cloud,
-        "octavia-worker",
-        `${FOLDER}/amphora_worker.py`,
-        checksPatches(cloud, "amphora_worker"),
-        "KillMode=mixed",
-        `TimeoutStopSec=${STOP_SECONDS + 10}`,
-      ),
+      daemon(cloud, "octavia-worker", "KillMode=mixed", `TimeoutStopSec=${STOP_SECONDS + 10}`),
     [unitPath(PORT_UNIT)]: () =>
       lines(
         "[Unit]",

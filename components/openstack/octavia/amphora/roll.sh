@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 # amphora, verify: all amphorae have the newest settings, and were built by the newest recipe. One controller sees to that.
 
-[[ $(param is_first) == true ]] || exit 0
 programs=$(param programs)
+# 0.5.0 started the worker with it.
+[[ ! -e $programs/amphora_worker.py ]] || change "removed amphora_worker.py" rm "$programs/amphora_worker.py"
+[[ $(param is_first) == true ]] || exit 0
 
 # since WHAT TEXT: when the cloud began to use that text. Nothing if it uses another one.
 since() {

@@ -7,13 +7,14 @@ others. Glance has a newer call, which its policy allows only to services.
 import time
 from typing import Any
 
-from nova import exception
-from nova.image import glance
+from after_import import after_import
 
 SECONDS = 600
 
 
 def add_location(service: Any, context: object, image_id: str, location: str) -> Any:
+    from nova import exception
+
     # This client sends two tokens: only the user's may see the image, and only the service's may add a location.
     service._client.call(context, 2, "add_image_location", args=(image_id, location))
     for _ in range(SECONDS):
@@ -24,5 +25,6 @@ def add_location(service: Any, context: object, image_id: str, location: str) ->
     raise exception.ImageNotActive(image_id=image_id)
 
 
-def install() -> None:
+@after_import("nova.image.glance")
+def use_newer_call(glance: Any) -> None:
     glance.GlanceImageServiceV2._add_location = add_location

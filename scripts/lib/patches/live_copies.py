@@ -4,22 +4,21 @@ The server may run on the destination already, while Nova still has it on the so
 start it again, on the same disks. So they first have the destination end its copy, and fail if it doesn't answer.
 """
 
-import logging
-import shutil
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
-import oslo_messaging
-from nova import conf, exception, objects, rpc, service
-from nova.compute import power_state, utils
-from nova.objects.base import NovaObjectSerializer
-from nova.volume import cinder
+from after_import import after_import
 
-LOG = logging.getLogger("nova.openstack_ha")
+
+def log() -> Any:
+    import logging
+
+    return logging.getLogger("nova.openstack_ha")
 
 
 def runs(call: Callable[..., Any], context: Any, instance: Any) -> bool:
+    from nova import exception
+
     try:
         call(context, "get_instance_diagnostics", instance=instance)
     except (exception.InstanceInvalidState, exception.InstanceNotFound):
@@ -29,16 +28,23 @@ def runs(call: Callable[..., Any], context: Any, instance: Any) -> bool:
 
 def only_volumes(context: Any, instance: Any) -> bool:
     """An image's id proves nothing: a server from the snapshot of one on a volume has one too."""
+    from nova.compute import utils
+
     return not instance.ephemeral_gb and bool(utils.is_volume_backed_instance(context, instance))
 
 
 def has_local_disks(context: Any, instance: Any) -> bool:
     """This host keeps disks as the server's host does: it is that host, or instance HA has chosen it for that."""
+    from nova import conf
+
     return conf.CONF.libvirt.images_type != "rbd" and not only_volumes(context, instance)
 
 
 def forget_attachments(context: Any, instance: Any) -> None:
     """Nova knows only the destination's by now. With those of the source, Cinder would refuse a third."""
+    from nova import objects
+    from nova.volume import cinder
+
     for disk in objects.BlockDeviceMappingList.get_by_instance_uuid(context, instance.uuid):
         # Nova's own list has only the attachments of the caller's project.
         for each in cinder.cinderclient(context).volumes.get(disk.volume_id).attachments if disk.attachment_id else ():
@@ -47,6 +53,10 @@ def forget_attachments(context: Any, instance: Any) -> None:
 
 
 def end_copies(context: Any, instance: Any, *, is_evacuation: bool = False) -> None:
+    import oslo_messaging
+    from nova import exception, objects, rpc
+    from nova.objects.base import NovaObjectSerializer
+
     unfinished = {"instance_uuid": instance.uuid, "migration_type": "live-migration", "source_compute": instance.host, "status": "running"}
     for migration in objects.MigrationList.get_by_filters(context, unfinished):
         host = migration.dest_compute
@@ -58,7 +68,7 @@ def end_copies(context: Any, instance: Any, *, is_evacuation: bool = False) -> N
             if has_local_disks(context, instance) and runs(call, context, instance):
                 raise exception.MigrationError(reason=f"it runs on {host}, which has newer disks")
             call(context, "rollback_live_migration_at_destination", instance=instance, destroy_disks=False, migrate_data=None)
-            LOG.warning("Ended the copy of server %s that its live migration had left on %s", instance.uuid, host)
+            log().warning("Ended the copy of server %s that its live migration had left on %s", instance.uuid, host)
         if is_evacuation:
             forget_attachments(context, instance)
         migration.status = "error"
@@ -66,6 +76,13 @@ def end_copies(context: Any, instance: Any, *, is_evacuation: bool = False) -> N
 
 
 def guard(manager: Any) -> None:
+    import shutil
+    from pathlib import Path
+
+    import oslo_messaging
+    from nova import conf, exception
+    from nova.compute import power_state
+
     rebuild, initialize, clean_up = manager._do_rebuild_instance, manager._init_instance, manager._destroy_evacuated_instances
 
     def rebuild_once(context: Any, instance: Any, *more: Any, **arguments: Any) -> Any:
@@ -78,7 +95,7 @@ def guard(manager: Any) -> None:
             if instance.host == manager.host and manager._get_power_state(instance) not in (power_state.RUNNING, power_state.PAUSED):
                 end_copies(context, instance)
         except (exception.NovaException, oslo_messaging.MessagingException):
-            LOG.exception("Server %s is not started here: its live migration may have left it running elsewhere", instance.uuid)
+            log().exception("Server %s is not started here: its live migration may have left it running elsewhere", instance.uuid)
             manager._set_instance_obj_error_state(instance, clean_task_state=True)
         else:
             initialize(context, instance)
@@ -95,7 +112,8 @@ def guard(manager: Any) -> None:
     manager._destroy_evacuated_instances = clean_up_folders
 
 
-def install() -> None:
+@after_import("nova.service")
+def guard_at_start(service: Any) -> None:
     start = service.Service.start
 
     def start_guarded(self: Any) -> None:

@@ -1,12 +1,12 @@
-#!/usr/bin/python3
-"""Start Neutron's metadata agent, so that a server (VM) can ask only as itself.
+"""A server (VM) can ask Neutron's metadata agent only as itself.
 
 The agent reads only the first 4096 bytes of a request. HAProxy adds the headers that say which server asks at the end, where a long request
 would push them out. At its start, the agent replaces every proxy that runs with other rules.
 """
 
-from neutron.agent.ovn.metadata import driver
-from neutron.cmd.agents import ovn_metadata
+from typing import Any
+
+from after_import import after_import
 
 # The agent reads "_" in a header's name as "-".
 GUARD = """
@@ -15,5 +15,7 @@ GUARD = """
     http-request del-header ^x[-_](forwarded|ovn)[-_] -m reg
 """
 
-driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE = GUARD + driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE
-ovn_metadata.main()
+
+@after_import("neutron.agent.ovn.metadata.driver")
+def guard_proxy(driver: Any) -> None:
+    driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE = GUARD + driver.HaproxyConfigurator.HEADER_CONFIG_TEMPLATE

@@ -1,4 +1,4 @@
-"""Let a migration of a schema go on after an interruption. Python imports this as sitecustomize.
+"""Let a migration of a schema go on after an interruption.
 
 MariaDB can't roll back a change of a table. If a controller dies before the migration has recorded its version, the next run repeats
 those changes, and would fail for ever. So a statement whose change is already there counts as done.
@@ -7,8 +7,9 @@ those changes, and would fail for ever. So a statement whose change is already t
 import re
 import sys
 from collections.abc import Callable
-from importlib.machinery import ModuleSpec, PathFinder
 from typing import Any
+
+from after_import import after_import
 
 CHANGES_SCHEMA = re.compile(r"\s*(ALTER|CREATE|DROP)\s", re.IGNORECASE)
 # It exists: a table, a column, an index, a primary key, a constraint. It is gone: a table, anything else.
@@ -30,23 +31,6 @@ def resumable(execute: Callable[..., int]) -> Callable[..., int]:
     return call
 
 
-class Finder:
-    """Patches PyMySQL when it is imported. An import from here would come before eventlet's patches, and break them."""
-
-    @staticmethod
-    def find_spec(name: str, path: Any = None, *_: Any) -> ModuleSpec | None:
-        spec = PathFinder.find_spec(name, path) if name == "pymysql.cursors" else None
-        if spec is None:
-            return None
-        loader: Any = spec.loader
-        load = loader.exec_module
-
-        def load_patched(cursors: Any) -> None:
-            load(cursors)
-            cursors.Cursor.execute = resumable(cursors.Cursor.execute)
-
-        loader.exec_module = load_patched
-        return spec
-
-
-sys.meta_path.insert(0, Finder)
+@after_import("pymysql.cursors")
+def skip_what_is_done(cursors: Any) -> None:
+    cursors.Cursor.execute = resumable(cursors.Cursor.execute)

@@ -6,12 +6,13 @@ A physical network has to be in that option to carry provider VLANs. Without a r
 from contextlib import suppress
 from typing import Any
 
-from neutron.plugins.ml2.drivers.type_vlan import VlanTypeDriver
-from neutron_lib.exceptions import NoNetworkAvailable
-from oslo_config import cfg
+from after_import import after_import
 
 
 def allocate_from_ranges(self: Any, context: Any, filters: Any = None) -> Any:
+    from neutron_lib.exceptions import NoNetworkAvailable
+    from oslo_config import cfg
+
     for name in dict.fromkeys(each.split(":")[0] for each in cfg.CONF.ml2_type_vlan.network_vlan_ranges if ":" in each):
         with suppress(NoNetworkAvailable):
             return self.reserve_provider_segment(context, {"physical_network": name}, filters)
@@ -19,4 +20,6 @@ def allocate_from_ranges(self: Any, context: Any, filters: Any = None) -> Any:
     return None
 
 
-VlanTypeDriver.allocate_tenant_segment = allocate_from_ranges
+@after_import("neutron.plugins.ml2.drivers.type_vlan")
+def keep_to_ranges(vlans: Any) -> None:
+    vlans.VlanTypeDriver.allocate_tenant_segment = allocate_from_ranges

@@ -1,14 +1,10 @@
-"""Each of OpenStack's daemons imports this at its start. It loads the security patches that the daemon's unit names.
+"""Keep the failure of one TLS connection from ending another.
 
-It also keeps the failure of one TLS connection from ending another. After a failed system call, Python leaves an entry in OpenSSL's error
-queue, which a thread's connections share. The next one that has to wait then gets that error: a restart of RabbitMQ would break a query of
-the database (https://github.com/python/cpython/issues/148594).
+After a failed system call, Python leaves an entry in OpenSSL's error queue, which a thread's connections share. The next one that has to
+wait then gets that error: a restart of RabbitMQ would break a query of the database.
 """
 
 from __future__ import annotations
-
-import os
-import sys
 
 from after_import import after_import
 
@@ -38,11 +34,3 @@ def clearing(method: Callable[..., Any], waits: tuple[type[OSError], ...]) -> Ca
 def clear_errors(ssl: Any) -> None:
     for each in ("do_handshake", "read", "send", "unwrap", "write"):
         setattr(ssl.SSLSocket, each, clearing(getattr(ssl.SSLSocket, each), (ssl.SSLWantReadError, ssl.SSLWantWriteError)))
-
-
-for name in filter(None, os.getenv("OPENSTACK_HA_PATCHES", "").split(",")):
-    try:
-        __import__(name)
-    except Exception as error:
-        # Python would report the error, and go on without the patch.
-        sys.exit(f"expected the patch {name} to load, got {error!r}. Fix: run ./cloud drift --repair")
