@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { type Bmc, type HostConfig, hostsWith, presentHosts } from "../../components/config";
 import { isUnverified } from "../../components/guards/bmc-trust";
 import { access } from "../../components/guards/precheck";
-import { type Asker, askerWith, shownCertificate } from "../../components/guards/precheck/bmcs";
+import { type Asker, askerWith, lookAt } from "../../components/guards/precheck/bmcs";
 import { withSshConfig } from "../../components/guards/precheck/gather";
 import { answerSeconds } from "../../components/hosts/fencing";
 import { columns, plural, printable } from "../../components/util/text";
@@ -15,19 +15,15 @@ import { announce, confirm, knownHost } from "../terminal";
 /** Pins the certificates of Redfish BMCs in the stack file. */
 
 /** @throws Error if the BMC doesn't answer. */
-export function fingerprintOf(
+export async function fingerprintOf(
   bmc: Pick<Bmc, "address" | "port">,
   seconds: number,
   asker?: Asker,
 ): Promise<string> {
-  return shownCertificate(bmc, seconds, asker).then(
-    ({ fingerprint256 }) => fingerprint256,
-    (error: unknown) => {
-      throw new Error(
-        `BMC ${bmc.address}: expected an answer by Redfish, got none (${printable((error as Error).message)}). Fix: check the BMC's address`,
-        { cause: error },
-      );
-    },
+  const shown = await lookAt(bmc, seconds, asker);
+  if ("fingerprint" in shown) return shown.fingerprint;
+  throw new Error(
+    `BMC ${bmc.address}: expected an answer by Redfish, got none (${printable(shown.problem)}). Fix: check the BMC's address`,
   );
 }
 
@@ -55,7 +51,7 @@ export async function trust(stack: Stack, names: readonly string[], yes = false)
   const answers = await withSshConfig(cloud, keys, async (config) => {
     if (hosts.length === 0) return [];
     const asker = await askerWith(
-      "curl",
+      "python3",
       cloud,
       presentHosts(hostsWith(cloud, "controller")),
       config,

@@ -12,21 +12,28 @@ An error is one line on standard error. scripts/install/README.md lists the make
 """
 
 import contextlib
+import io
 import json
 import logging
+import ssl
 import sys
-import tempfile
 import time
 from collections.abc import Callable
+from http.client import HTTPException
 from typing import Any
 
+import bmc_client
 import hardware
+import requests
 import sushy
+import urllib3
 from sushy import exceptions
 
 # A BMC that is in its self-test, or still ejects, refuses a change for a while.
 BUSY = ("UnableToModifyDuringSystemPOST", "system is in POST", "InvalidOperationForSystemState", "MaxVirtualMediaConnection")
 NO_LICENCE = "expected virtual media, got a BMC without the licence for it. Fix: add the licence, or mount the file of --iso by hand"
+NOT_PINNED = "expected the certificate of bmc.fingerprint, got another. Fix: if it was renewed, run `./cloud host trust HOST`"
+NOT_SIGNED = "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"
 NO_MEDIA = (
     "expected a virtual CD drive, got a BMC that offers none. "
     "Fix: enable virtual media, which may need a licence, or mount the file of --iso by hand"
@@ -59,20 +66,35 @@ def waiting(get: Callable[..., Any], seconds: float) -> Callable[..., Any]:
     return get_when_ready
 
 
+class Proven(requests.adapters.HTTPAdapter):  # type: ignore[misc]
+    """Sends sushy's requests through bmc_client, which decides whom to trust."""
+
+    def __init__(self, bmc: dict[str, Any]) -> None:
+        super().__init__()
+        self.bmc = bmc
+
+    def send(self, request: Any, timeout: tuple[float, float], **_: Any) -> Any:
+        try:
+            status, reason, headers, body = bmc_client.send(self.bmc, request.method, request.url, request.headers, request.body, timeout)
+        except bmc_client.Untrusted:
+            raise Refusal(NOT_PINNED) from None
+        except ssl.SSLCertVerificationError:
+            raise Refusal(NOT_SIGNED) from None
+        except (HTTPException, OSError) as error:
+            raise requests.ConnectionError(error) from error
+        raw = urllib3.HTTPResponse(io.BytesIO(body), dict(headers), status, reason=reason, preload_content=False)
+        return self.build_response(request, raw)
+
+
 class Server:
-    def __init__(self, request: dict[str, Any], verify: str | bool) -> None:
+    def __init__(self, request: dict[str, Any]) -> None:
         self.seconds: float = request["seconds"]
         # Not a session: a BMC has few, and a killed command would keep one.
         login = sushy.auth.BasicAuth(request["user"], request["password"])
-        connector = sushy.connector.Connector(
-            request["url"], verify=verify, server_side_retries=2, server_side_retries_delay=2, connect_timeout=10
-        )
+        connector = sushy.connector.Connector(request["url"], server_side_retries=2, server_side_retries_delay=2, connect_timeout=10)
         connector.get = waiting(connector.get, self.seconds / 5)
-        # sushy has no option for a fingerprint. urllib3 compares it after the handshake, before it sends anything.
-        adapters = connector._session.adapters
-        del adapters["http://"]
-        if verify is False:
-            adapters["https://"].init_poolmanager(1, 1, assert_fingerprint=request["fingerprint"])
+        for scheme in ("http://", "https://"):
+            connector._session.mount(scheme, Proven(request))
         root = sushy.Sushy(request["url"], auth=login, connector=connector)
         systems = root.get_system_collection().members_identities
         if len(systems) != 1:
@@ -186,7 +208,7 @@ class Server:
 def answer(server: Server, request: dict[str, Any]) -> object:
     verb = request["verb"]
     if verb == "describe":
-        found = hardware.identity(server.system) | {"noMedia": server.media_problem()}
+        found = bmc_client.identity(server.system.json) | {"noMedia": server.media_problem()}
         return found | hardware.parts(server.system) if request.get("hardware") else found
     if verb != "eject":
         server.switch("Off")
@@ -209,12 +231,6 @@ def explained(error: Exception, user: str) -> str:
             return f"the BMC refuses the account {user} with this password. Fix: correct the account or its password"
         return f"the account {user} may not do this: {error.detail}. Fix: give it the role Administrator"
     if isinstance(error, exceptions.ConnectionError):
-        if "Fingerprints did not match" in str(error):
-            return "expected the certificate of bmc.fingerprint, got another. Fix: if it was renewed, run `./cloud host trust HOST`"
-        if "CERTIFICATE_VERIFY_FAILED" in str(error):
-            return (
-                "expected a certificate that inventory.bmc.authority has signed, got another. Fix: correct that file, or the BMC's address"
-            )
         return "expected an answer by Redfish, got none. Fix: check the BMC's address, and that this machine reaches it"
     if hardware.is_not_ready(error):
         return "expected a BMC that is ready, got one that is still starting or collecting its inventory. Fix: try again in a few minutes"
@@ -225,14 +241,10 @@ def main() -> None:
     # sushy would log each error that it works around.
     logging.disable()
     request = json.load(sys.stdin)
-    with tempfile.NamedTemporaryFile("w", suffix=".pem") as authority:
-        authority.write(request.get("authority", ""))
-        authority.flush()
-        try:
-            server = Server(request, authority.name if "authority" in request else False)
-            print(json.dumps(answer(server, request)))
-        except (Refusal, exceptions.SushyError) as error:
-            sys.exit(" ".join(explained(error, request["user"]).split()))
+    try:
+        print(json.dumps(answer(Server(request), request)))
+    except (Refusal, exceptions.SushyError) as error:
+        sys.exit(" ".join(explained(error, request["user"]).split()))
 
 
 if __name__ == "__main__":

@@ -16,17 +16,6 @@ def is_not_ready(error: Exception) -> bool:
     return any(each in str(error) for each in NOT_READY)
 
 
-def identity(system: Any) -> Json:
-    page = system.json
-    # Dell's label has the service tag, which it reports as SKU. For other makers, that is the model's number.
-    tag = page.get("SKU") if "Dell" in (page.get("Manufacturer") or "") else None
-    return {
-        "serials": [each.strip() for each in (tag, page.get("SerialNumber"), page.get("UUID")) if each and each.strip()],
-        "model": " ".join(filter(None, (page.get("Manufacturer"), page.get("Model")))),
-        "isOn": page.get("PowerState") != "Off",
-    }
-
-
 def parts(system: Any) -> Json:
     summary = system.json.get("ProcessorSummary") or {}
     threads = sum(number(each.json.get("TotalThreads")) for each in whole(lambda: members(system, "processors")))

@@ -1,6 +1,9 @@
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import * as http from "node:http";
+import * as https from "node:https";
+import type { AddressInfo } from "node:net";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
 import { Draft } from "../../cli/operations/discover/draft";
@@ -137,7 +140,7 @@ test("neither the installer nor the precheck gives a password to a BMC that isn'
   const bmc = await Bmc.start(t);
   const cloud = parsedCloud(readStackFile("examples/three-servers.yaml"), "site");
   const at = { ...cloud.hosts[0]!.bmc!, address: "127.0.0.1", port: bmc.port, user: USER };
-  const precheck = (more: object) => redfishFacts(cloud, { ...at, ...more }, `${PASSWORD}\n`);
+  const precheck = (more: object) => redfishFacts(cloud, { ...at, ...more }, PASSWORD);
   const other = { fingerprint: Array.from({ length: 32 }, () => "AB").join(":") };
   await t.throwsAsync(new Redfish(at, PASSWORD).identity(), { message: /not pinned/ });
   await t.throwsAsync(new Redfish({ ...at, ...other }, PASSWORD).identity(), {
@@ -155,6 +158,41 @@ test("neither the installer nor the precheck gives a password to a BMC that isn'
     { authority: new X509Certificate(CERTIFICATE).toString() },
   ])
     t.like(await precheck(more), { powerOn: true, guid: UUID });
+});
+
+test("a redirect takes the password neither into clear text nor to another host", async (t) => {
+  const logins: string[] = [];
+  let location = "";
+  const listen = async (server: http.Server): Promise<number> => {
+    server.on("request", ({ headers }, response) => {
+      if (headers.authorization) logins.push(headers.host!);
+      response.writeHead(308, { location }).end();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    t.teardown(() => server.close());
+    return (server.address() as AddressInfo).port;
+  };
+  const port = await listen(https.createServer({ cert: CERTIFICATE, key: CERTIFICATE }));
+  const clear = await listen(http.createServer());
+  const cloud = parsedCloud(readStackFile("examples/three-servers.yaml"), "site");
+  const bmc = { ...cloud.hosts[0]!.bmc!, address: "127.0.0.1", port, fingerprint: FINGERPRINT };
+  for (location of [`http://127.0.0.1:${clear}/`, `https://localhost:${port}/`]) {
+    t.regex((await redfishFacts(cloud, bmc, PASSWORD)).problem!, /^expected /);
+    await t.throwsAsync(new Redfish(bmc, PASSWORD).identity(), { message: /Fix: / });
+  }
+  t.deepEqual([...new Set(logins)], [`127.0.0.1:${port}`]);
+});
+
+test("the precheck names a wrong password and a BMC that doesn't answer", async (t) => {
+  const { port } = await Bmc.start(t);
+  const cloud = parsedCloud(readStackFile("examples/three-servers.yaml"), "site");
+  const at = { address: "127.0.0.1", fingerprint: FINGERPRINT, port, user: USER };
+  const bmc = { ...cloud.hosts[0]!.bmc!, ...at };
+  t.deepEqual(await redfishFacts(cloud, bmc, "another-password"), {
+    problem: "HTTP 401 Unauthorized",
+    serials: [],
+  });
+  t.regex((await redfishFacts(cloud, { ...bmc, port: 9 }, PASSWORD)).problem!, /refused/);
 });
 
 test("without a licence or a drive, the error names --iso", async (t) => {

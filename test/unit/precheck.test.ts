@@ -9,7 +9,6 @@ import { keyOf, publicKey, table } from "../../components/guards/precheck";
 import {
   parseFacts,
   parseIpmi,
-  parseRedfish,
   parseRefusal,
   type BmcFacts,
   type HostFacts,
@@ -747,15 +746,6 @@ test("what ipmitool says is understood", (t) => {
     problem: "Error: Unable to establish IPMI v2 / RMCP+ session",
     serials: [],
   });
-});
-
-test("what Redfish says is understood", (t) => {
-  t.deepEqual(parseRedfish('{"PowerState":"Off","UUID":null,"SerialNumber":"SN12 "}'), {
-    powerOn: false,
-    serials: ["SN12"],
-  });
-  const problem = "curl: (22) The requested URL returned error: 401";
-  t.deepEqual(parseRedfish(`${problem}\n`), { problem, serials: [] });
 });
 
 test("a host is asked for its own packages, disks, and the peers on the networks that it needs", (t) => {

@@ -1,5 +1,5 @@
-import * as https from "node:https";
 import type { Role } from "../../../components/config";
+import { lookAt } from "../../../components/guards/precheck/bmcs";
 import { isPlaceholder } from "../../../components/guards/precheck/judge";
 import { printable } from "../../../components/util/text";
 import { type Hardware, type Identity, Redfish } from "../install/bmc";
@@ -50,28 +50,9 @@ export async function bmcsAmong(targets: readonly string[]): Promise<BmcAddress[
   return found as BmcAddress[];
 }
 
-/** Its first page needs no login, and gets none. */
-function speaksRedfish({ address, port }: BmcAddress): Promise<boolean> {
-  return new Promise((resolve) => {
-    const options = {
-      host: address,
-      port,
-      path: "/redfish/v1/",
-      rejectUnauthorized: false,
-      signal: AbortSignal.timeout(10_000),
-    };
-    https
-      .get(options, (response) => {
-        let body = "";
-        response.on("data", (data: Buffer) => (body += data.toString()));
-        response.on("close", () => {
-          resolve(response.statusCode === 401 || body.includes("RedfishVersion"));
-        });
-      })
-      .on("error", () => {
-        resolve(false);
-      });
-  });
+async function speaksRedfish(bmc: BmcAddress): Promise<boolean> {
+  const shown = await lookAt(bmc, 10);
+  return "isRedfish" in shown && shown.isRedfish;
 }
 
 /** With the certificates that they show. They get no password. */

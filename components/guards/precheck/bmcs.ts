@@ -1,4 +1,3 @@
-import { createHash, X509Certificate } from "node:crypto";
 import * as path from "node:path";
 import type { Bmc, Cloud, HostConfig } from "../../config";
 import { bmcSecret } from "../../config/secret-names";
@@ -7,9 +6,9 @@ import { redfishUrl } from "../../core/url";
 import { answerSeconds, resendSeconds } from "../../hosts/fencing";
 import { collect, type Outcome } from "../../util/process";
 import { quoted } from "../../util/text";
-import { type BmcFacts, parseIpmi, parseRedfish } from "./facts";
+import { type BmcFacts, parseIpmi } from "./facts";
 
-/** Asks BMCs through bmc.sh, with the time limits of fencing. */
+/** Asks BMCs through scripts/install/bmc_client.py and ipmi.sh, with the time limits of fencing. */
 
 /** Runs a command where the BMCs are within reach. */
 export type Asker = (words: readonly string[], input?: string) => Promise<Outcome>;
@@ -21,7 +20,7 @@ const here: Asker = ([program, ...args], input = "") =>
 
 /** The first of these controllers that has the program. Otherwise this machine, unless it is behind a bastion. */
 export async function askerWith(
-  program: "curl" | "ipmitool",
+  program: "ipmitool" | "python3",
   { inventory }: Cloud,
   controllers: readonly HostConfig[],
   sshConfig: string,
@@ -36,29 +35,30 @@ export async function askerWith(
   return undefined;
 }
 
-async function ask(
+/** @param request As bmc_client.py explains it. */
+async function askRedfish<T>(
+  { address, port }: Pick<Bmc, "address" | "port">,
+  request: object,
   asker: Asker,
-  words: readonly (number | string)[],
-  input?: string,
-): Promise<string> {
-  const script = scriptFile(path.join(__dirname, "bmc.sh"));
-  const { stderr, stdout } = await asker(
-    ["sh", "-c", script, "bmc.sh", ...words.map(String)],
-    input,
+): Promise<T | { problem: string }> {
+  const { status, stderr, stdout } = await asker(
+    ["python3", "-Ic", scriptFile("install/bmc_client.py")],
+    JSON.stringify({ ...request, url: redfishUrl(address, port) }),
   );
-  return stdout + stderr;
+  // A login script may print before it.
+  const last = (text: string): string => text.trim().split("\n").at(-1)!;
+  return status === 0 ? (JSON.parse(last(stdout)) as T) : { problem: last(stderr) || "no answer" };
 }
 
-/** The certificate that a Redfish BMC shows. It gets no password. @throws Error with curl's words. */
-export async function shownCertificate(
-  { address, port }: Pick<Bmc, "address" | "port">,
-  seconds: number,
-  asker = here,
-): Promise<X509Certificate> {
-  const said = await ask(asker, ["certificate", seconds, redfishUrl(address, port)]);
-  const pem = /^-----BEGIN CERTIFICATE-----$.*?^-----END CERTIFICATE-----$/ms.exec(said);
-  if (!pem) throw new Error(parseRedfish(said).problem);
-  return new X509Certificate(pem[0]);
+interface Shown {
+  /** Of its certificate. */
+  readonly fingerprint: string;
+  readonly isRedfish: boolean;
+}
+
+/** What a BMC shows without a login. It gets no password. */
+export function lookAt(bmc: Pick<Bmc, "address" | "port">, seconds: number, asker = here) {
+  return askRedfish<Shown>(bmc, { verb: "look", seconds }, asker);
 }
 
 /** By host. Those that nothing can ask are left out. */
@@ -70,14 +70,14 @@ export async function bmcFacts(
 ): Promise<Record<string, BmcFacts>> {
   const askers = {
     ipmi: await askerWith("ipmitool", cloud, controllers, sshConfig),
-    redfish: await askerWith("curl", cloud, controllers, sshConfig),
+    redfish: await askerWith("python3", cloud, controllers, sshConfig),
   };
   const answers = cloud.hosts.map(async ({ bmc, name }) => {
     const asker = bmc && askers[bmc.protocol];
     const password = bmc && passwords[bmcSecret(name, bmc)];
     if (!asker || password === undefined) return [];
     const facts = bmc.protocol === "ipmi" ? ipmiFacts : redfishFacts;
-    return [[name, await facts(cloud, bmc, `${password}\n`, asker)] as const];
+    return [[name, await facts(cloud, bmc, password, asker)] as const];
   });
   return Object.fromEntries((await Promise.all(answers)).flat());
 }
@@ -89,8 +89,19 @@ async function ipmiFacts(
   asker: Asker,
 ): Promise<BmcFacts> {
   const { address, cipher, port, user } = bmc;
-  const words = ["ipmi", answerSeconds(cloud), resendSeconds(cloud), cipher, address, port, user];
-  return parseIpmi(await ask(asker, words, password));
+  const words = [answerSeconds(cloud), resendSeconds(cloud), cipher, address, port, user];
+  const script = scriptFile(path.join(__dirname, "ipmi.sh"));
+  const { stderr, stdout } = await asker(
+    ["sh", "-c", script, "ipmi.sh", ...words.map(String)],
+    `${password}\n`,
+  );
+  return parseIpmi(stdout + stderr);
+}
+
+interface System {
+  readonly isOn: boolean;
+  readonly serials: readonly string[];
+  readonly uuid: string | null;
 }
 
 export async function redfishFacts(
@@ -99,19 +110,17 @@ export async function redfishFacts(
   password: string,
   asker = here,
 ): Promise<BmcFacts> {
-  const seconds = answerSeconds(cloud);
-  const login = async (trust: string): Promise<BmcFacts> => {
-    const words = ["redfish", seconds, redfishUrl(bmc.address, bmc.port), bmc.user, trust];
-    return parseRedfish(await ask(asker, words, password));
-  };
-  if (bmc.authority) return login(bmc.authority);
-  const shown = await shownCertificate(bmc, seconds, asker).catch(
-    (error: unknown) => error as Error,
+  const { authority, fingerprint, user } = bmc;
+  const answer = await askRedfish<System | { untrusted: string }>(
+    bmc,
+    { verb: "facts", authority, fingerprint, password, seconds: answerSeconds(cloud), user },
+    asker,
   );
-  if (shown instanceof Error) return { problem: shown.message, serials: [] };
-  if (shown.fingerprint256 !== bmc.fingerprint)
-    return { untrusted: shown.fingerprint256, serials: [] };
-  // curl pins a key, and not a certificate.
-  const key = shown.publicKey.export({ format: "der", type: "spki" });
-  return login(`sha256//${createHash("sha256").update(key).digest("base64")}`);
+  if (!("isOn" in answer)) return { ...answer, serials: [] };
+  const { isOn, serials, uuid } = answer;
+  return {
+    powerOn: isOn,
+    ...(uuid && { guid: uuid.toLowerCase() }),
+    serials: serials.filter((each) => each !== uuid),
+  };
 }

@@ -315,22 +315,6 @@ function ping(line: string): Ping {
   };
 }
 
-/** A system of Redfish, or an error of curl's. */
-export function parseRedfish(text: string): BmcFacts {
-  try {
-    const { PowerState, SerialNumber, UUID } = JSON.parse(text) as Record<string, string | null>;
-    if (typeof PowerState !== "string") throw new Error(text);
-    return {
-      powerOn: PowerState !== "Off",
-      ...(UUID ? { guid: UUID.toLowerCase() } : {}),
-      serials: SerialNumber ? [SerialNumber.trim()] : [],
-    };
-  } catch {
-    const said = text.split("\n").findLast((line) => line.trim() !== "");
-    return { problem: said?.trim() ?? "no answer", serials: [] };
-  }
-}
-
 /** What ipmitool says to `power status`, `mc guid` and `fru print 0`, one after the other. */
 export function parseIpmi(text: string): BmcFacts {
   const power = /Chassis Power is (on|off)/.exec(text)?.[1];

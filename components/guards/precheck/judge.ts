@@ -690,7 +690,7 @@ function judgeBmcs(cloud: Cloud, facts: Facts, known: readonly Known[], on: AtHo
     Object.keys(facts.bmcs).length === 0
   ) {
     on()("bmc", "hosts")(
-      "the BMCs were not checked, because ipmitool (for Redfish: curl) is missing here and on the hosts",
+      "the BMCs were not checked, because ipmitool (for Redfish: python3) is missing here and on the hosts",
       "install it here; behind a bastion, on a controller",
       "warning",
     );
