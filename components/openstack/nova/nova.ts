@@ -3,6 +3,7 @@ import type { Host } from "../../core/host";
 import { type IniSections, merged, secret } from "../../util/render";
 import type { Service } from "../../core/service";
 import { listenAddress } from "../../core/ports";
+import { hasEnvironment } from "../../release/environment";
 import { apiService } from "../api";
 import { NEUTRON_PORT } from "../neutron/neutron";
 import { disksOf } from "../nova-compute/disks";
@@ -136,7 +137,12 @@ const service = apiService({
     const common = commonSections(cloud, host);
     const sections = {
       ...common,
-      DEFAULT: { ...common.DEFAULT, allow_resize_to_same_host: true, metadata_workers: 1 },
+      DEFAULT: {
+        ...common.DEFAULT,
+        allow_resize_to_same_host: true,
+        // Only 2025.1 has this option.
+        ...(!hasEnvironment(cloud) && { metadata_workers: 1 }),
+      },
       api: {
         // Neutron's domain for the names of ports.
         dhcp_domain: cloud.neutron.domain,

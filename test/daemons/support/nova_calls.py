@@ -1,6 +1,7 @@
 """Call code of Nova and oslo.messaging that no other test reaches, and print what its patches make of it."""
 
 import json
+from contextlib import suppress
 from unittest import mock
 
 import nova.cmd.compute  # noqa: F401
@@ -40,11 +41,8 @@ def starts_beside_a_copy():
     """The destination of its unfinished live migration doesn't answer."""
     daemon = mock.Mock(**{"manager.host": "here", "manager.init_host.side_effect": InterruptedError})
     start = daemon.manager._init_instance
-    with mock.patch.object(objects.Service, "get_by_host_and_binary"), mock.patch.object(context, "CELL_CACHE", {}):
-        try:
-            service.Service.start(daemon)
-        except InterruptedError:
-            pass
+    with mock.patch.object(objects.Service, "get_by_host_and_binary"), suppress(InterruptedError):
+        service.Service.start(daemon)
     with (
         mock.patch.object(objects.MigrationList, "get_by_filters", return_value=[mock.Mock(dest_compute="there")]),
         mock.patch.object(objects.Service, "get_by_compute_host", return_value=mock.Mock(forced_down=False)),
