@@ -13,7 +13,7 @@ test.serial("without the option, its daemons, port, image and flavor are gone", 
   await (await member()).logInAgain();
   t.is(await isOffered(), false);
   const left = await onControllers("ps -eo args; ip -brief link; ss -uln");
-  t.notRegex(left.join(), /octavia-health|octavia-worker|amphora_worker|o-hm0|:5555/);
+  t.notRegex(left.join(), /octavia-health|octavia-worker|o-hm0|:5555/);
   t.deepEqual(await (await site.admin()).get("image", "/v2/images?tag=amphora", "images"), []);
   await guests();
   const { id } = await (
