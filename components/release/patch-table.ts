@@ -560,6 +560,6 @@ and Nova makes 20 calls to start a server. Proposal: wait for an event, or begin
     what: "Python's TLS sockets clear OpenSSL's error queue after a failed system call.",
     why: "one connection would get another's error, so a restart of RabbitMQ would break a database query.",
     drop: "when Debian's Python has the fix. `test/daemons/tls-errors.test.ts` then fails.",
-    upstream: "[CPython 148594](https://github.com/python/cpython/issues/148594)",
+    upstream: "CPython 148594",
   },
 ];
