@@ -143,7 +143,7 @@ for (const [code, version, warning] of [
       "--patch=CVE-2099-9.patch",
     );
     t.is(pins, `cinder==28.1.1 heat==${version} nova==33.0.2`);
-    t.regex(stderr, /nova stays at 33.0.2. With 33.1.0, the patch nova-compute expected/);
+    t.regex(stderr, /nova stays at 33.0.2. With 33.1.0, the patch fail_builds expected/);
     t.regex(stderr, warning);
   });
 

@@ -137,7 +137,7 @@ deb mine ${version}`;
   image.must("apt-mark hold mine");
   const found = survey(image);
   t.regex(found[0]!, /^held mine, which apt keeps back\. Fix: /);
-  t.regex(found[1]!, /^held nova 2: the patch nova-compute expected .* in \/usr\/lib.* Fix: /);
+  t.regex(found[1]!, /^held nova 2: the patch ceph_snapshots expected .* in \/usr\/lib.* Fix: /);
   update(image, found, "download", "install");
   t.is(versions(image), "mine=1 nova-api=1 python3-neutron=2 python3-nova=1");
 });

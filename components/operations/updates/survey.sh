@@ -10,6 +10,9 @@ hold_misfit() {
   version=$(awk -v name="$1" '$1 == name && $2 != "-" && $3 != "-" { print $3 }' "$STEP_DIR/packages")
   [[ -n $version ]] || return 0
   unpack "$1" "$version"
+  # The host may have those of an earlier version.
+  param patched >"$STEP_DIR/patched.py"
+  param patched_table >"$STEP_DIR/patched.json"
   if ! reason=$(python3 "$STEP_DIR/patched.py" "$APT/new/files/usr/lib/python3/dist-packages" 2>&1); then
     source=$(dpkg-query -W -f '${source:Package}' "$1")
     packages_from "$source" | awk '{ printf "\nPackage: %s\nPin: version %s\nPin-Priority: 1001\n", $1, $2 }' >>"$pins"
@@ -24,9 +27,6 @@ kept=$(apt-get --simulate --no-install-recommends dist-upgrade | sed -n '/kept b
 [[ -z $kept ]] || output "held $kept, which apt keeps back. Fix: see apt-mark showhold there"
 { [[ ! -e /etc/apt/preferences ]] || cat /etc/apt/preferences; } >"$pins"
 upgrade >"$STEP_DIR/packages"
-# The host may have those of an earlier version.
-param patched >"$STEP_DIR/patched.py"
-param patched_table >"$STEP_DIR/patched.json"
 for name in $(param patched_packages); do hold_misfit "$name"; done
 upgrade >"$STEP_DIR/packages"
 cut -d' ' -f1 "$STEP_DIR/packages" >"$STEP_DIR/names"
