@@ -6,10 +6,10 @@ import { PATCHED, PYTHON_PATH } from "../../components/core/document";
 import { runnerScript } from "../../components/hosts/runner";
 import { PATCHES } from "../../components/release/patch-table";
 import { patchedPackages } from "../../components/release/patches";
-import { Image } from "../unit/support/image";
 import { unitOf, withAllPatches } from "../unit/support/patches";
 import { planOf } from "../unit/support/plan";
 import { filesOf } from "../unit/support/rendered";
+import { openImage } from "./support/planned";
 
 // Each daemon of the table of patches, started as its unit starts it. tls-errors.test.ts shows that Apache loads patches.
 
@@ -28,7 +28,7 @@ const support = (name: string) => fs.readFileSync(path.join(__dirname, "support"
 for (const release of RELEASES)
   test.serial(`${release}: each daemon starts with its patches`, async (t) => {
     const files = filesOf(await planOf(withAllPatches(release)));
-    const image = await Image.open("controller-compute-network-storage");
+    const image = await openImage();
     t.teardown(() => {
       image.close();
     });
