@@ -1004,7 +1004,10 @@ test.serial(
         ] as const) {
           // Each HAProxy has to know which of the peers it is, and each controller reaches its own daemons on loopback.
           const contents = of(service, "configure").map(({ document }) =>
-            document.files![file]!.content.replace(/localpeer .*|^peers [^]*?table |^memcache.*|(?<=^ +server \S+) .*/gm, ""),
+            document.files![file]!.content.replace(
+              /localpeer .*|^peers [^]*?table |^memcache.*|(?<=^ +server \S+) .*/gm,
+              "",
+            ),
           );
           assert(new Set(contents).size <= 1, `${file} is the same everywhere`);
         }
