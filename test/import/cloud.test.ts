@@ -160,7 +160,9 @@ test.serial("it goes on after a lost answer to each kind of request, in both clo
 test.serial("a server that ran again is copied again", async (t) => {
   const { old, plan, world } = await start(t);
   const web = old.one("servers", { name: "web" });
-  world.cloud.losesAnswer = (request) => request.includes("os-set_bootable");
+  // The trial before the shutdown has a volume too.
+  world.cloud.losesAnswer = (request) =>
+    request.includes("os-set_bootable") && web.status === "SHUTOFF";
   await t.throwsAsync(world.run(plan, { servers: ["web"] }));
   world.cloud.losesAnswer = () => false;
   await old.admin.ask("POST", "compute", `/servers/${web.id}/action`, { "os-start": null });

@@ -66,6 +66,7 @@ test.serial(
       security_groups: [cloud.one("security-groups", { name: "imported" }).id],
     });
     t.deepEqual(cloud.one("volumes", { name: "web-0" }).volume_image_metadata, {
+      hw_disk_bus: "virtio",
       hw_firmware_type: "uefi",
       hw_machine_type: "q35",
       hw_qemu_guest_agent: "yes",

@@ -33,6 +33,7 @@ test.serial(
     });
     server.disks[0]!.bus = "sata";
     server.disks[1]!.bus = "virtio";
+    server.disks[2]!.bus = undefined;
     world.cloud.boot = [
       { ...BOOTED, console: BOOTED.console.replace("\r", "\nsecureboot: Secure boot enabled\r") },
     ];
