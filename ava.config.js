@@ -2,7 +2,10 @@
 require("node:v8").setFlagsFromString("--min-semi-space-size=32");
 
 // These take longest, on one core. Started last, they would leave the other cores idle.
-const isLong = (file) => /\/(unit\/program|engine\/released)\.test\.ts$/.test(file);
+const isLong = (file) =>
+  /\/(unit\/(checkers|program)|engine\/released|commands\/(seed|state)|ssh\/(batches|drift|guards))\.test\.ts$/.test(
+    file,
+  );
 
 // CommonJS, as the program itself runs: tsx compiles on load, so a test never sees stale output.
 module.exports = {

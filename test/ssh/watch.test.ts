@@ -28,7 +28,9 @@ class Site {
       site.machines.close();
       fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
     });
-    fs.copyFileSync(path.join(PACKAGE, "Pulumi.yaml"), site.at("Pulumi.yaml"));
+    const project = fs.readFileSync(path.join(PACKAGE, "Pulumi.yaml"), "utf8");
+    const register = path.join(PACKAGE, "components/register.js");
+    fs.writeFileSync(site.at("Pulumi.yaml"), project.replace("openstack-ha/register", register));
     fs.writeFileSync(site.at("package.json"), "{}");
     fs.symlinkSync(path.join(PACKAGE, "node_modules"), site.at("node_modules"));
     fs.writeFileSync(site.at("index.ts"), `require("${path.join(__dirname, "support/steps")}");`);

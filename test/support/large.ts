@@ -8,7 +8,7 @@ import { PACKAGE } from "../../components/util/paths";
 import { sshKeyPair } from "../../components/secrets";
 import { type Options, parsedCloud, SEED, stackFileText } from "../fixtures/config/fixtures";
 
-/** Large clouds on bare metal, for previews and for hosts that are only SSH servers. 58e6c2a accepts their options too. */
+/** Large clouds on bare metal, for previews and for hosts that are only SSH servers. */
 
 const STACK = "large";
 const CERTIFICATE = "large.pem";
@@ -77,6 +77,8 @@ export class LargeSite {
     fs.mkdirSync(this.work);
     this.useCode(checkout);
     const tls = { certificate: CERTIFICATE, authority: CERTIFICATE, name: "cloud.example.org" };
+    // 58e6c2a accepts all other options.
+    if (checkout !== PACKAGE) delete options.safeDefaults;
     fs.writeFileSync(
       path.join(this.work, `Pulumi.${STACK}.yaml`),
       stackFileText({ ...options, tls }),

@@ -19,20 +19,25 @@ function withTool(t: ExecutionContext, name: string): Room {
   return here;
 }
 
-test("CI runs every file of the fast tier, and of the full one but for the suite commands", (t) => {
+test("CI runs every file of the fast and the full tier, of ssh and of checkers, but for the suite beyond-ci", (t) => {
   const [fast, full, ci] = [listed(), listed("--full"), listed("--ci")];
   t.true(fast.includes("test/engine/last-release.test.ts"));
   t.false(fast.includes("test/unit/step.test.ts"));
   t.true(full.includes("test/unit/step.test.ts"));
   t.deepEqual(
-    [...fast, ...full].filter((file) => !ci.includes(file)),
-    listed("commands"),
+    new Set([...fast, ...full, ...listed("ssh", "checkers")]).difference(new Set(ci)),
+    new Set(listed("beyond-ci")),
   );
 });
 
 for (const [what, { add, remove }, message] of [
   ["a file of no suite", { add: "test/new/a.test.ts" }, /new\/a\.test\.ts belongs to no suite/],
   ["a slow file that is gone", { remove: "test/unit/step.test.ts" }, /step\.test\.ts does not/],
+  [
+    "a long file that is gone",
+    { remove: "test/ssh/batches.test.ts" },
+    /batches\.test\.ts does not/,
+  ],
   ["a suite without files", { remove: "test/commands" }, /suite commands has no test file/],
 ] satisfies [string, { add?: string; remove?: string }, RegExp][]) {
   test(`tools/test refuses ${what}`, async (t) => {

@@ -137,13 +137,6 @@ apt-get update -qq && apt-get install -qq -y --no-install-recommends ${packages.
     this.must(": >/etc/resolv.conf");
   }
 
-  /** Unpacks a .tar.gz of this machine into a new folder. */
-  unpack(archive: string, folder: string): void {
-    execFileSync("nsenter", this.entering(`mkdir -p ${folder} && tar -xzC ${folder}`), {
-      input: fs.readFileSync(archive),
-    });
-  }
-
   /** Starts a program of this machine on the image's loopback. It ends with the image. */
   beside(...command: string[]): ChildProcess {
     return spawn("nsenter", ["--target", String(this.pid), "--net", "--pid", ...command], {
