@@ -52,8 +52,11 @@ export function newestOf(results: readonly Result[]): Result[] {
 
 export const known = (): Result[] => newestOf([...read(SAVED), ...read(NOTED)]);
 
-export const newest = (kind: Kind, name: string, results = known()): Result | undefined =>
-  results.find((each) => each.kind === kind && each.name === name);
+export const newest = (
+  kind: Kind,
+  name: string,
+  results: readonly Result[] = known(),
+): Result | undefined => results.find((each) => each.kind === kind && each.name === name);
 
 export const isOlder = ({ commit }: Result, { covers }: Described): boolean =>
   hasChanged(covers, commit);

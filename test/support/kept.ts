@@ -1,5 +1,6 @@
 import type { ExecutionContext } from "ava";
 import { launchedServers } from "../../cli/commands/launch";
+import { Stack } from "../../cli/project/open";
 import { type Guest, type Guests, SMALLEST } from "../../components/access/guests";
 import type { Json, Thing } from "../../components/access/openstack";
 import { TEST_IMAGE } from "../../components/config/images";
@@ -14,7 +15,7 @@ import { Member } from "./member";
 export const KEPT = "kept";
 
 export async function tenant(site: Site): Promise<Guests> {
-  return launchedServers(await site.admin(), site.stack);
+  return launchedServers(await site.admin(), new Stack(site.stack));
 }
 
 /** Boots it if the cloud has none. */

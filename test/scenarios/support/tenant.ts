@@ -1,7 +1,7 @@
 import test from "ava";
-import { launchedServers } from "../../../cli/commands/launch";
 import { type Guest, Guests, keyFolder } from "../../../components/access/guests";
 import { hostOf, liveMigrate } from "../../sites/support/site";
+import { tenant } from "../../support/kept";
 import { printed } from "../../support/lab";
 import { Member } from "../../support/member";
 import { CONTROLLERS, site } from "./lab";
@@ -73,7 +73,7 @@ interface Launched extends Guest {
 /** The server of `./cloud launch web`. */
 export async function launch(): Promise<Launched> {
   const floating = /^log in +ssh .*@(\S+)/m.exec(await printed("launch web"))![1]!;
-  const all = launchedServers(await site.admin(), site.stack);
+  const all = await tenant(site);
   const web = { ...(await all.find("web"))!, floating };
   return {
     ...web,
