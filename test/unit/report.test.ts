@@ -672,12 +672,12 @@ test("a stack file loses what is encrypted, and nothing else", (t) => {
 });
 
 test("a base that is no checkout, or has no packages, is refused with what to do", async (t) => {
-  await t.throwsAsync(between("dev", "/nonexistent"), {
+  await t.throwsAsync(between(new Stack("dev"), "/nonexistent"), {
     message: /git worktree add \/nonexistent/,
   });
   const base = temporaryFolder(t);
   fs.writeFileSync(path.join(base, "Pulumi.yaml"), "");
-  await t.throwsAsync(between("dev", base), { message: /run `npm ci` there/ });
+  await t.throwsAsync(between(new Stack("dev"), base), { message: /run `npm ci` there/ });
 });
 
 test("explain proposes the closest name, or the services and hosts", (t) => {
