@@ -23,9 +23,9 @@ test.serial("check prints the configuration and its warnings, and no secret", as
     added("seed: {secure: v1:abc}"),
     BMC_PASSWORD,
   );
-  const configuration = configurationOf(
-    parsedCloud({ ...optionsOf(EXAMPLE), secretVersions: { "ceph-mon": 2 } }, "dev"),
-  );
+  // A file with a seed and without a release is of an older cloud.
+  const options = { ...optionsOf(EXAMPLE), release: "2025.1", secretVersions: { "ceph-mon": 2 } };
+  const configuration = configurationOf(parsedCloud(options, "dev"));
   const site = new Site(t, text);
   const { status, stdout, stderr } = await site.config("check");
   t.is(status, 0, stderr);

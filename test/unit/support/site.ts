@@ -35,8 +35,8 @@ export class Site {
 
   /** `./cloud config …` */
   config(words: string, input = ""): Promise<Outcome> {
-    const cli = ["--require", require.resolve("tsx/cjs"), path.join(REPOSITORY, "cli/main.ts")];
-    return this.run(process.execPath, [...cli, "config", ...words.split(" ")], input);
+    const cli = path.join(REPOSITORY, "cli/openstack-ha.js");
+    return this.run(process.execPath, [cli, "config", ...words.split(" ")], input);
   }
 }
 
