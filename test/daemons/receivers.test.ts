@@ -7,7 +7,13 @@ import { development } from "../unit/support/clouds";
 import type { Image } from "../unit/support/image";
 import { planOf } from "../unit/support/plan";
 import { until } from "./support/member";
-import { hostImage, localCertificate, startDaemon, stdin } from "./support/planned";
+import {
+  hostImage,
+  localCertificate,
+  startDaemon,
+  stdin,
+  writeCertificates,
+} from "./support/planned";
 
 // Debian's Alertmanager with its rendered files sends to Exim, and to a mock of Slack and PagerDuty. The tests run in order.
 
@@ -63,6 +69,7 @@ test.before(async (t) => {
   });
   image = await hostImage(plan, "ctl1");
   image.install(["exim4-daemon-light", "prometheus-alertmanager", "promtool"]);
+  writeCertificates(image, plan, "ctl1");
   image.must(RUNNER, stdin(plan, "prometheus-configure-ctl1"));
   image.must("cat >>/etc/ssl/certs/ca-certificates.crt", localCertificate(image));
   for (const [name, file] of Object.entries({

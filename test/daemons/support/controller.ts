@@ -8,7 +8,7 @@ import { BUILT_IN } from "../../../components/services";
 import type { Image } from "../../unit/support/image";
 import type { Planned } from "../../unit/support/plan";
 import { until } from "./member";
-import { stdin } from "./planned";
+import { stdin, writeCertificates } from "./planned";
 
 /** An image has no service manager. This one keeps the units' states, and reloads HAProxy. */
 const SYSTEMCTL = `#!/bin/bash
@@ -61,6 +61,7 @@ sysctl -q net.ipv4.ip_nonlocal_bind=1; ip address add ${stack.cloud.vips.public}
   up(stack = this.stack): string[] {
     this.stack = stack;
     this.image.must(`${RUNNER} --secrets`, stdin(stack.plan, `base-secrets-${this.name}`));
+    writeCertificates(this.image, stack.plan, this.name);
     return this.documents().map((document) => this.image.must(RUNNER, document).trim());
   }
 

@@ -48,7 +48,14 @@ export async function hostImage(
   return image;
 }
 
-/** The same with the files of its plan. No daemon runs. */
+/** Writes the certificates and CAs that a host's daemons share. */
+export function writeCertificates(image: Image, plan: Planned, host: string): void {
+  const base = JSON.parse(stdin(plan, `base-configure-${host}`)) as Document;
+  const files = Object.entries(base.files!).filter(([file]) => file.startsWith("/etc/ssl/"));
+  image.must(RUNNER, filesOnly({ ...base, files: Object.fromEntries(files) }));
+}
+
+/** A host with the files of its plan. No daemon runs. */
 export function plannedImage(plan: Planned, host: string): Promise<Image> {
   return hostImage(plan, host, (image) => {
     image.must("sysctl -q net.ipv4.ip_nonlocal_bind=1");

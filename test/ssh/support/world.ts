@@ -82,9 +82,12 @@ export class World {
 
   /** The hosts that Pacemaker reports as online. */
   online(...hosts: readonly string[]): void {
+    const nodes = this.cloud.hosts.map(
+      ({ name }) => `<node name="${name}" online="${String(hosts.includes(name))}"/>`,
+    );
     fs.writeFileSync(
       this.at("cluster"),
-      `<pacemaker-result><nodes>${hosts.map((name) => `<node name="${name}" online="true"/>`).join("")}</nodes></pacemaker-result>`,
+      `<pacemaker-result><nodes>${nodes.join("")}</nodes></pacemaker-result>`,
     );
   }
 
