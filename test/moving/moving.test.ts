@@ -84,6 +84,7 @@ async function move(t: ExecutionContext, name: string): Promise<string> {
   t.regex(sums[0]!, /[\da-f]{64}/);
   t.is(sums[1], sums[0]);
   t.is(await guests.ssh(FLOATING, "cat /mnt/note"), "goodbye\n");
+  t.is(await snapshots(), "");
   return lines.join("\n");
 }
 
@@ -150,7 +151,6 @@ test.serial("a killed import leaves the server running, and no snapshot", async 
 
 test.serial("the project moves, and only the changes are copied after the shutdown", async (t) => {
   const said = await move(t, "short.yaml");
-  t.is(await snapshots(), "");
   t.regex(said, /^data: kept .* of an earlier copy$/m);
   const [, last] = /shutting down.*^data: copied (\S+) MiB of changes$/ms.exec(said)!;
   t.true(CHANGED_MIB <= Number(last) && Number(last) < 1.5 * CHANGED_MIB, last);
