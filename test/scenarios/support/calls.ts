@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import type { Json, OpenStack } from "../../../components/access/openstack";
+import { site } from "./lab";
 
 /** Calls whose refusal is the result, with any user's token at any user's endpoint. */
 
@@ -26,9 +27,13 @@ const s3Keys = new WeakMap<OpenStack, Json>();
 
 /** The shorter of S3's two signatures, version 2. */
 async function signed(user: OpenStack, [method, , path]: Call): Promise<Record<string, string>> {
+  // A reader can't create a key, but may have one from the time as a member.
+  const own = `/users/${user.userId}/credentials/OS-EC2`;
   const keys =
     s3Keys.get(user) ??
-    (await user.post<Json>("identity", `/users/${user.userId}/credentials/OS-EC2`, "credential", {
+    (await (
+      await site.admin()
+    ).post<Json>("identity", own, "credential", {
       tenant_id: user.projectId,
     }));
   s3Keys.set(user, keys);
