@@ -217,6 +217,10 @@ command("plan <source...>", "write a plan to review. It changes nothing", moving
     "--ceph-host <user@host>",
     "for openstack:CLOUD, a host with its keys for Ceph. Disks are then copied while their servers run",
   )
+  .option(
+    "--stop-by-nova",
+    "for openstack:CLOUD, let Nova stop the servers. It cuts the power of slow ones (default: you shut them down)",
+  )
   .option("--ssh-config <file>", "for SSH to the source (default: ~/.ssh/config)")
   .option("--thumbprint <sha256>", "of vSphere's certificate, if this machine doesn't trust its CA")
   .addHelpText(

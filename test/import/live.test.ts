@@ -74,6 +74,7 @@ async function start(t: ExecutionContext) {
   fs.writeFileSync(world.at("clouds.yaml"), stringify({ clouds: { old: { auth } } }));
   const options = {
     project: ["admin"],
+    stopByNova: true,
     cephHost: `${os.userInfo().username}@cmp1`,
     sshConfig: computeHost(old.folder).sshConfig,
   };

@@ -9,7 +9,7 @@ import type { Cloud, World } from "./support/world";
 // What a plan makes of each field of another OpenStack.
 
 const plan = (world: World): Promise<Plan> =>
-  world.plan(["openstack:old"], { project: ["research"] });
+  world.plan(["openstack:old"], { project: ["research"], stopByNova: true });
 const webOf = ({ projects }: Plan): Server => projects[0]!.servers[0]!;
 const web = (old: Cloud): Row => old.one("servers", { name: "web" });
 const port = (old: Cloud): Row => old.one("ports", { device_id: web(old).id });
@@ -185,11 +185,15 @@ test.serial("ports are in the order of the cards", async (t) => {
 
 test.serial("a server that may be slow is shut down from inside", async (t) => {
   const { old, world } = await start(t);
-  t.is(webOf(await plan(world)).shutdown, undefined);
+  t.is(webOf(await plan(world)).shutdown, "nova");
   old.one("images", {}).os_type = "windows";
   const windows = await plan(world);
   t.like(webOf(windows), { system: "windows", shutdown: "inside" });
-  t.regex(windows.notes.join("\n"), /server web: Cloudbase-Init would give/);
+  t.regex(windows.notes.join("\n"), /server web: Cloudbase-Init would reset/);
+  await t.throwsAsync(world.run(windows), {
+    message: /^web: Cloudbase-Init .* cloudbaseInit: false/,
+  });
+  t.deepEqual(old.changes, []);
 
   delete old.one("images", {}).os_type;
   stop(old, Object.assign(web(old), { stopSeconds: 90 }));

@@ -117,6 +117,21 @@ test.serial(
   },
 );
 
+test.serial("by default, and in a plan of 0.5.0, a slow server keeps its power", async (t) => {
+  for (const isOld of [false, true]) {
+    const { old, world } = await start(t);
+    const web = Object.assign(old.one("servers", { name: "web" }), { stopSeconds: 300 });
+    const plan = await world.plan(["openstack:old"]);
+    if (isOld) delete webOf(plan).shutdown;
+    world.onSay = (line) => {
+      if (line.includes("shut it down from inside now")) stop(old, web, null);
+    };
+    await world.run(plan, WEB);
+    t.notRegex(old.changes.join(), /os-stop/);
+    t.is(world.cloud.one("servers", { name: "web" }).status, "ACTIVE");
+  }
+});
+
 test.serial("a forced copy isn't called clean", async (t) => {
   const { old, plan, world } = await start(t);
   old.one("servers", { name: "web" }).stopSeconds = 300;

@@ -186,6 +186,13 @@ test("an empty drive or a card after the disks doesn't change how it boots", asy
   }
 });
 
+test("Windows with a cloud-init drive has to lose Cloudbase-Init first", async (t) => {
+  const ide3 = "fast:vm-100-cloudinit,media=cdrom";
+  t.regex(said(await plan(t, { ide3, ostype: "win11" })), /Cloudbase-Init would reset/);
+  for (const keys of [{ ide3, ostype: "l26" }, { ostype: "win11" }])
+    t.notRegex(said(await plan(t, keys)), /Cloudbase-Init/);
+});
+
 test("--network names the networks that it joins", async (t) => {
   const at = scratch(t);
   emptyDisk(at("fast/vm-100-disk-0.raw"), 8);

@@ -20,6 +20,7 @@ import { OneHost } from "./support/one-host";
 const [DATA_GIB, CHANGED_MIB] = [8, 82];
 const PROJECT = "moving";
 const FLOATING = "10.87.3.150";
+const POWER_OFF = "sudo sh -c 'setsid sh -c \"sleep 1; poweroff\" </dev/null >/dev/null 2>&1 &'";
 
 // The old cloud's Glance also holds a copy of the volume. The commands act on the one that is created last.
 const old = new OneHost("movingold", "10.84.", 3 * DATA_GIB);
@@ -69,13 +70,16 @@ async function move(t: ExecutionContext, name: string): Promise<string> {
   const run = spawn("./cloud", ["import", "run", at(name), "--yes"], {
     stdio: ["ignore", "pipe", "inherit"],
   });
+  let asked: Promise<string> | undefined;
   run.stdout.on("data", (data: Buffer) => {
     for (const line of data.toString().trimEnd().split("\n")) {
+      if (line.includes("from inside now")) asked = guests.ssh(server.floating, POWER_OFF);
       lines.push(line);
       console.error(`${((Date.now() - began) / 1000).toFixed(1).padStart(6)} s  ${line}`);
     }
   });
   t.deepEqual(await once(run, "close"), [0, null]);
+  await asked;
   const { api, web } = await contents(next);
   await new Guests(api, PROJECT, at("")).reached({ ...web, floating: FLOATING });
   t.log(`outage: ${((answers[1]![0]! - answers[0]!.at(-1)!) / 1000).toFixed(1)} s`);
@@ -141,7 +145,7 @@ setsid bash -c 'while sleep 1; do dd if=/dev/urandom of=${device} bs=4k count=1 
 test.serial("a killed import leaves the server running, and no snapshot", async (t) => {
   const said = await plan(
     "short.yaml",
-    `--ceph-host root@one --ssh-config ${sshConfig(old.stack)}`,
+    `--stop-by-nova --ceph-host root@one --ssh-config ${sshConfig(old.stack)}`,
   );
   t.regex(said, /outage: about 2 minutes, for the last changes to copy/);
   await killImport(at("short.yaml"), /data: copied 0\.50 GiB/);
@@ -169,5 +173,8 @@ test.serial("the old server starts again, and moves by a full copy", async (t) =
   await guests.isActive(server.id);
   await guests.reached(server);
   t.regex(await plan("full.yaml"), /^note: .* has volumes in Ceph\. For a short outage/m);
-  t.regex(await move(t, "full.yaml"), /^data: checked: its download has the checksum/m);
+  t.regex(
+    await move(t, "full.yaml"),
+    /from inside now.*^data: checked: its download has the checksum/ms,
+  );
 });

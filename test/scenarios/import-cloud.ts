@@ -32,7 +32,7 @@ test.serial(
     process.env.OS_CLIENT_CONFIG_FILE = path.join(cloudFolder(site.stack), "clouds.yaml");
     await imported(
       t,
-      `plan openstack:${site.stack} --project ${name} --output ${at("import.yaml")}`,
+      `plan openstack:${site.stack} --project ${name} --stop-by-nova --output ${at("import.yaml")}`,
     );
     await imported(t, `export ${at("import.yaml")} ${at("saved")} --yes`);
     const api = await site.admin();

@@ -11,15 +11,21 @@ import { ADDRESS, newProject, planServer } from "./support/import";
 
 const HOURS = 3 * 3600;
 
-test.before(() =>
-  run(
+test.before(async () => {
+  await run(
     "apt-get",
     "install -qq -y guestfs-tools linux-image-amd64 mmdebstrap dosfstools mtools fdisk nbdkit virt-v2v".split(
       " ",
     ),
     1800,
-  ),
-);
+  );
+  // The converters' VM gets only the packages' files. A newer GCC points the package's link at its own library.
+  const libraries = "/usr/lib/x86_64-linux-gnu";
+  fs.writeFileSync(
+    `${libraries}/guestfs/supermin.d/hostfiles-gcc`,
+    `${fs.realpathSync(`${libraries}/libstdc++.so.6`)}\n`,
+  );
+});
 
 for (const firmware of ["bios", "uefi"] as const)
   test.serial(

@@ -60,8 +60,8 @@ const server = z.strictObject({
   convert: z.boolean().default(false),
   adjust: z.boolean().default(false),
   running: z.boolean().default(true),
-  /** In OpenStack: wait until it powers itself off, or accept that Nova cuts its power. */
-  shutdown: z.enum(["force", "inside"]).optional(),
+  /** In OpenStack: wait until it powers itself off (the default), let Nova stop it, or also accept that Nova cuts its power. */
+  shutdown: z.enum(["force", "inside", "nova"]).optional(),
   /** How long its old Nova waits before it cuts the power. */
   shutdownSeconds: z.int().min(0).optional(),
   /** For the reader: how long it will be off. */
@@ -73,6 +73,8 @@ const server = z.strictObject({
   publicKey: text.optional(),
   /** It got that key at its first boot, so cloud-init leaves its keys alone. */
   keyInstalled: z.boolean().optional(),
+  /** Cloudbase-Init may start at its next boot. */
+  cloudbaseInit: z.boolean().optional(),
   configDrive: z.boolean().optional(),
   description: text.optional(),
   metadata: texts,

@@ -15,22 +15,25 @@ export interface PlanOptions {
   readonly network?: string;
   readonly thumbprint?: string;
   readonly sshConfig?: string;
+  readonly stopByNova?: boolean;
 }
 
 /** Looks at the sources of a command line. */
 export async function describe(
   sources: readonly string[],
-  { network, project = [], sshConfig, thumbprint }: PlanOptions,
+  { network, project = [], sshConfig, stopByNova = false, thumbprint }: PlanOptions,
 ): Promise<Draft<Plan>> {
   const remote = sources.find((each) => /^(openstack|proxmox|vsphere):/.test(each));
   if (remote && sources.length > 1)
     throw new Error("expected one cloud or several files, got more. Fix: write a plan for each");
   if (thumbprint && !remote?.startsWith("vsphere"))
     throw new Error("--thumbprint is only for vSphere. Fix: leave it out");
+  if (stopByNova && !remote?.startsWith("openstack"))
+    throw new Error("--stop-by-nova is only for openstack:CLOUD. Fix: leave it out");
   if (remote?.startsWith("openstack")) {
     if (network)
       throw new Error("a cloud's networks move with their projects. Fix: leave out --network");
-    return fromOpenStack(remote.replace(/^openstack:(\/\/)?/, ""), project);
+    return fromOpenStack(remote.replace(/^openstack:(\/\/)?/, ""), project, stopByNova);
   }
   if (project.length > 1)
     throw new Error(`expected one --project, got ${project.length}. Fix: write a plan for each`);

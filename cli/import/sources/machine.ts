@@ -1,7 +1,14 @@
 import * as fs from "node:fs";
 import { printable } from "../../../components/util/text";
 import { sizeOf } from "../disk";
-import type { DiskFile, Draft, From, Plan, Server } from "../plan";
+import {
+  CLOUDBASE_INIT,
+  type DiskFile,
+  type Draft,
+  type From,
+  type Plan,
+  type Server,
+} from "../plan";
 import { GIB } from "../tools";
 import { type Fact, verdicts } from "./rules/facts";
 import { hardwareOf } from "./rules/hardware";
@@ -94,6 +101,9 @@ function planned(
   const blockers = [...(machine.blockers ?? []), ...found.blockers].map(printable);
   if (disks.length + blockers.length === 0)
     blockers.push("it has no disk. Fix: remove it from the plan");
+  const cloudbaseInit =
+    system === "windows" && machine.facts.some(({ kind }) => kind === "cloudInit");
+  if (cloudbaseInit) found.notes.push(CLOUDBASE_INIT);
   const own = [...new Set(cards.map((card) => card.network))];
   const joined =
     network !== undefined && own.length > 1
@@ -113,6 +123,7 @@ function planned(
       system,
       systemVersion: machine.systemVersion,
       proxmoxVm,
+      ...(cloudbaseInit && { cloudbaseInit }),
       ...hardware,
       running,
       outage,

@@ -176,5 +176,5 @@ export async function start(
   const world = await World.start(t);
   const old = await oldCloud(t, world);
   world.cloud.add("users", { name: "user1", domain_id: "default" });
-  return { old, world, plan: await world.plan(["openstack:old"]) };
+  return { old, world, plan: await world.plan(["openstack:old"], { stopByNova: true }) };
 }

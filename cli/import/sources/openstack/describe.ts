@@ -86,10 +86,11 @@ interface Cloud {
   readonly api: OpenStack;
   readonly flavors: Flavors;
   readonly sharing: Sharing;
+  readonly stopByNova: boolean;
 }
 
 async function contentsOf(
-  { api, flavors, sharing }: Cloud,
+  { api, flavors, sharing, stopByNova }: Cloud,
   id: string,
   notes: string[],
 ): Promise<Draft<Project>> {
@@ -102,7 +103,9 @@ async function contentsOf(
   );
   const servers = [];
   for (const server of (await serversOf(api, id)).filter((each) => !isTemporary(each)))
-    servers.push(await serverOf({ api, flavors, networking, notes: fields, volumes }, server.id));
+    servers.push(
+      await serverOf({ api, flavors, networking, notes: fields, stopByNova, volumes }, server.id),
+    );
 
   const loose = volumes.filter(({ attachments }) => attachments.length === 0);
   const readable = loose.filter(({ encrypted, status }) => status === "available" && !encrypted);
@@ -154,7 +157,11 @@ async function usersOf(api: OpenStack, project: string): Promise<User[]> {
 }
 
 /** @param names Without any, all but the cloud's own projects. */
-export async function fromOpenStack(cloud: string, names: readonly string[]): Promise<Draft<Plan>> {
+export async function fromOpenStack(
+  cloud: string,
+  names: readonly string[],
+  stopByNova: boolean,
+): Promise<Draft<Plan>> {
   const source = { kind: "openstack", cloud, file: cloudsFile() } as const;
   const api = await logIn(source);
   const all = await api
@@ -194,7 +201,7 @@ export async function fromOpenStack(cloud: string, names: readonly string[]): Pr
       all.map((each) => [each.id, { project: each.name, domain: domains.get(each.domain_id)! }]),
     ),
   );
-  const whole = { api, flavors: new Flavors(), sharing };
+  const whole = { api, flavors: new Flavors(), sharing, stopByNova };
   const [projects, users] = [[] as Draft<Project>[], new Map<string, User>()];
   for (const { description, domain_id, id, name } of all.filter(isWanted)) {
     const own: string[] = [];

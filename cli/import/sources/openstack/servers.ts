@@ -9,7 +9,7 @@ import {
   ifThere,
   rootAttachment,
 } from "../../api";
-import type { Draft, Server } from "../../plan";
+import { CLOUDBASE_INIT, type Draft, type Server } from "../../plan";
 import { lastPowerCut, NOVA_SECONDS } from "../../power";
 import { isOurUserData } from "../../target/user-data";
 import { type Notes, type Verdict, verdicts } from "./account";
@@ -26,6 +26,7 @@ export interface Surroundings {
   readonly networking: Networking;
   readonly volumes: readonly ApiVolume[];
   readonly notes: Notes;
+  readonly stopByNova: boolean;
 }
 
 /** Undefined if the API answers with one of these. */
@@ -78,7 +79,7 @@ async function cardsOf(
 }
 
 async function shutdownOf(
-  api: OpenStack,
+  { api, stopByNova }: Surroundings,
   { id, status }: ApiServer,
   properties: Record<string, string>,
   found: Verdict[],
@@ -99,11 +100,11 @@ async function shutdownOf(
     wasCut ||
     seconds < NOVA_SECONDS ||
     (systemOf(properties) === "windows" && shutdownSeconds === undefined);
-  if (isSlow)
+  if (stopByNova && isSlow)
     found.push({
       note: `Nova would cut its power after ${seconds} s, so run asks you to shut it down from inside`,
     });
-  return { shutdownSeconds, shutdown: isSlow ? "inside" : undefined };
+  return { shutdownSeconds, shutdown: stopByNova && !isSlow ? "nova" : "inside" };
 }
 
 async function publicKeyOf(
@@ -157,13 +158,10 @@ export async function serverOf(around: Surroundings, id: string): Promise<Draft<
     [!isKnown, "its image is deleted, so check its firmware and its disks' bus"],
     [!isInOrder, "the API doesn't tell the order of its cards, so check that of its ports"],
     ["admin_pass" in server.metadata, "the import leaves out admin_pass of its metadata"],
-    [
-      system === "windows",
-      "Cloudbase-Init would give its account a new password. Disable the service cloudbase-init before the move",
-    ],
+    [system === "windows", CLOUDBASE_INIT],
   ] as const)
     if (holds) found.push({ note });
-  const shutdown = await shutdownOf(api, server, all, found);
+  const shutdown = await shutdownOf(around, server, all, found);
   const publicKey = await publicKeyOf(api, server, found);
 
   return {
@@ -181,6 +179,7 @@ export async function serverOf(around: Surroundings, id: string): Promise<Draft<
     ports,
     publicKey,
     keyInstalled: publicKey === undefined ? undefined : true,
+    cloudbaseInit: system === "windows" || undefined,
     configDrive: server.config_drive === "True" || undefined,
     description: server.description ?? undefined,
     metadata: metadataOf(server.metadata),

@@ -34,9 +34,10 @@ export async function shutDown(
   // An interrupted command may have left a snapshot under way.
   const seconds = Math.max(secondsFor(disks[0]!.sizeGiB * GIB), API_SECONDS + limitOf(server));
   if ((await reaches(name, ["ACTIVE", "SHUTOFF"], seconds, look)).status === "ACTIVE") {
-    const waits = shutdown
-      ? shutdown === "inside"
-      : (await lastPowerCut(api, id, limitOf(server))) !== undefined;
+    const waits =
+      shutdown === "nova"
+        ? (await lastPowerCut(api, id, limitOf(server))) !== undefined
+        : shutdown !== "force";
     if (waits) {
       say(`${name}: shut it down from inside now. The import waits until it is off`);
       await reaches(name, ["SHUTOFF"], INSIDE_SECONDS, look).catch((error: unknown) => {
