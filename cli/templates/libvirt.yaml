@@ -14,6 +14,7 @@ config:
     - {name: ctl2, roles: [controller, compute, network, storage], id: 12, failureDomain: here}
     - {name: ctl3, roles: [controller, compute, network, storage], id: 13, failureDomain: here}
   openstack-ha:libvirt:
+    # Add fence: {hostKey: …} with the content of /etc/ssh/ssh_host_ed25519_key.pub (docs/libvirt.md).
     hypervisors:
       - {name: local, uri: "qemu:///system"}
     # That of libvirt, which asks the machine's.

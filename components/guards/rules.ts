@@ -294,6 +294,19 @@ export const RULES: readonly Rule[] = [
         : [],
   },
   {
+    name: "hypervisors-pinned",
+    severity: "advisory",
+    safeDefault: true,
+    demand: "Each hypervisor has `fence.hostKey`.",
+    reason:
+      "Otherwise a controller trusts the first machine that answers, and believes it that a host is off.",
+    fix: "set it to the content of the hypervisor's /etc/ssh/ssh_host_ed25519_key.pub",
+    find: ({ options }) =>
+      (options?.backend === "libvirt" ? options.libvirt.hypervisors : []).flatMap(({ fence }, i) =>
+        fence.hostKey ? [] : `libvirt.hypervisors[${i}].fence.hostKey: expected a key, got none`,
+      ),
+  },
+  {
     name: "passphrase-outside-the-lab",
     severity: "advisory",
     safeDefault: true,

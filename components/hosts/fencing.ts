@@ -122,7 +122,7 @@ export function virshFencing(cloud: Timing, { fence }: Hypervisor, domain: strin
       plug: domain,
       power_wait: 0,
       shell_timeout: answerSeconds(cloud),
-      // This replaces the agent's default, so it has to repeat it. Without a known host key, the agent accepts any.
+      // This replaces the agent's default, so it has to repeat it. Without a host key, ssh remembers the first one.
       ssh_options: `${fence.hostKey === undefined ? "" : `-o UserKnownHostsFile=${known} -o StrictHostKeyChecking=yes `}${AGENT_SHELL}`,
       username: fence.user,
       ...(fence.user === "root" ? {} : { sudo: 1 }),

@@ -22,6 +22,6 @@ test("a controller passes the Security Guide's checks, except those that SECURIT
   t.is(checks.length, 40);
   t.deepEqual(
     checks.flatMap(([name, passes]) => (passes ? [] : name)),
-    ["Identity-01", "Image-05", "Neutron-05"],
+    ["Identity-01", "Neutron-05"],
   );
 });

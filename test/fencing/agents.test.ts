@@ -318,6 +318,17 @@ test("virsh: a missing domain is off only on a hypervisor that ran it", async (t
   t.regex((await ctl1.health()).stdout, /reports power off, but the host runs/);
 });
 
+test("virsh: another machine at a hypervisor's address isn't believed", async (t) => {
+  const ctl1 = await guest(t);
+  program(ctl1, "virsh", "echo shut off");
+  t.is((await ctl1.fence("ctl2", "off")).status, 0);
+  ctl1.image.must(`set -e; ssh-keygen -q -t ed25519 -N "" -f /run/other
+    kill $(cat /run/sshd.pid); while ss -Hltn sport 22 | grep -q .; do sleep 0.1; done
+    /usr/sbin/sshd -f /dev/null -h /run/other -o AuthorizedKeysFile=/etc/openstack-ha/fence-key.pub -o StrictModes=no -o ListenAddress=127.0.0.1`);
+  await ctl1.listens(22);
+  t.is((await ctl1.fence("ctl2", "off")).status, 1);
+});
+
 test("Pacemaker gets an agent's metadata without starting Python", async (t) => {
   for (const plan of [virtual, metal]) {
     const { image } = await Controller.of(t, plan);

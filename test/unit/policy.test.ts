@@ -124,6 +124,11 @@ const BROKEN: Readonly<Record<string, () => Judged>> = {
   "backups-or-none": () => withOptions({ backup: undefined }),
   "alerts-or-none": () => withOptions({ monitoring: { enabled: true } }),
   "operators-named": () => withOptions({ firewall: undefined }),
+  "hypervisors-pinned": () => {
+    const { options } = withOptions({});
+    const { libvirt } = parsedCloud(readStackFile("Pulumi.libvirt.yaml"), "production");
+    return { ...dev, options: { ...options!, backend: "libvirt", libvirt } };
+  },
   "tls-between-hosts": () => endingIn(10_000, "used"),
   "host-certificates-in-date": () => endingIn(-1),
   "host-certificates-last": () => endingIn(700),

@@ -211,7 +211,7 @@ export const MEANINGS: Meanings = {
     ...restarts("title authority clientId cliClientId scopes membershipHours groupsClaim"),
   },
   ceph,
-  glance: { ...guarded("folder", STORAGE), ...restarts("stagingGiB") },
+  glance: { ...guarded("folder", STORAGE), ...restarts("stagingGiB webDownload") },
   nova: { ...guarded("disks", STORAGE), ...restarts("virtType minApiProcesses cpuAllocationRatio reservedHostCpus reservedHostMemoryMiB") },
   neutron: {
     ...restarts("datapath nameservers domain distributedFloatingIps ovnElectionMs"),

@@ -98,7 +98,7 @@ const api = apiService({
       // Glance would read a whole snapshot for its hash, and meanwhile refuse to delete it.
       do_secure_hash: false,
       enabled_backends: `${store(cloud)}:${store(cloud)}`,
-      enabled_import_methods: "[glance-direct,web-download]",
+      enabled_import_methods: `[glance-direct${cloud.glance.webDownload ? ",web-download" : ""}]`,
       // So that Cinder and Nova make copies of an image in Ceph instead of fetching it.
       show_image_direct_url: cloud.ceph.enabled,
       // Of each project, as many as Cinder gives it for volumes. They share the disks.

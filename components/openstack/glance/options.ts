@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { integer, text } from "../../config/primitives";
+import { flag, integer, text } from "../../config/primitives";
 import { account, type ServiceOptions } from "../../config/service-options";
 
 const glance = z
@@ -18,6 +18,9 @@ const glance = z
       .optional(),
     stagingGiB: integer(1, 16000, 20).describe(
       "GiB of each controller's disk that image imports may use together. An image needs room for its file and its raw copy. Default 20.",
+    ),
+    webDownload: flag(false).describe(
+      "Whether members may import images by URL. The controllers then fetch from any public address, also one of your site. Default false.",
     ),
   })
   .describe("Images.");

@@ -144,7 +144,7 @@ export const five: SnapshotCloud = {
     controllerSize: { cpus: 16, memoryGiB: 64 },
     timeouts: { short: false },
     designate: { nameserver: "ns.north.example" },
-    glance: { stagingGiB: 50 },
+    glance: { stagingGiB: 50, webDownload: true },
     workers: { apiProcesses: 3, apiThreads: 6, rpc: 2 },
     ceph: {
       replicas: 4,

@@ -57,8 +57,9 @@ function optionTable(rows: readonly (readonly string[])[], otherwise = "nothing"
     rows.map((row) => row.slice(0, 2)),
   );
   const idle = rows.filter((row) => row[2] === "nothing").map(([name]) => name);
-  const exception =
-    restarted !== "nothing" && idle.length > 0 ? `, but not for ${idle.join(" and ")}` : "";
+  // Some options have an effect only together.
+  const hasException = idle.length > 0 && idle.length < rows.length;
+  const exception = hasException ? `, but not for ${idle.join(" and ")}` : "";
   return restarted ? `A change restarts: ${restarted}${exception}.\n\n${options}` : options;
 }
 
