@@ -7,7 +7,8 @@ import { run } from "../support/lab";
 import { killImport } from "../support/import";
 import { ADDRESS, newProject, planServer } from "./support/import";
 
-// A Debian without virtio drivers and with a static address boots only after its conversion. It takes half an hour without KVM.
+// A Debian without virtio drivers and with a static address boots only after its conversion. Without KVM, each conversion keeps a
+// processor busy for ten minutes, so both run at once.
 
 const HOURS = 3 * 3600;
 
@@ -28,7 +29,7 @@ test.before(async () => {
 });
 
 for (const firmware of ["bios", "uefi"] as const)
-  test.serial(
+  test(
     `with ${firmware}, it answers at its old address, and its data is the same`,
     async (t) => {
       const place = await newProject(t, `foreign-${firmware}`);
