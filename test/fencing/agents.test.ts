@@ -53,7 +53,7 @@ class Controller {
   ) {}
 
   static async of(t: ExecutionContext, plan: Planned): Promise<Controller> {
-    const image = await Image.open("controller-network-storage");
+    const image = await Image.open("controller-compute-network-storage");
     t.teardown(() => {
       image.close();
     });
@@ -289,7 +289,7 @@ async function guest(t: ExecutionContext): Promise<Controller> {
   const ctl1 = await Controller.of(t, virtual);
   ctl1.image
     .must(`set -e; key=/etc/openstack-ha/fence-key; rm $key; ssh-keygen -q -t ed25519 -N "" -f $key
-    mount -t devpts devpts /dev/pts; mkdir /run/sshd
+    mount -t devpts devpts /dev/pts; mkdir /run/sshd; rm /usr/bin/virsh
     /usr/sbin/sshd -f /dev/null -h $key -o AuthorizedKeysFile=$key.pub -o StrictModes=no -o ListenAddress=127.0.0.1`);
   await ctl1.listens(22);
   return ctl1;
