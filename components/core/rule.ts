@@ -9,7 +9,7 @@ export interface Judged {
   /** Without them, the rules on options find nothing. */
   readonly options?: Pick<
     Cloud,
-    "backend" | "backup" | "firewall" | "monitoring" | "none" | "security"
+    "backend" | "backup" | "firewall" | "libvirt" | "monitoring" | "none" | "security"
   >;
   /** False where the passphrase of the stack's secrets is empty or generated. */
   readonly ownPassphrase: boolean;
