@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import { readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import { imageEnvironment } from "../../components/hosts/libvirt";
 import { nameOf, type Plan } from "../../plan/plan";
@@ -24,7 +25,7 @@ test.before(async (t) => {
   // Here, and not by the program: that runs where there is no way to the packages.
   const environment = { ...process.env, ...imageEnvironment() };
   execFileSync("scripts/vm/build", { cwd: REPOSITORY, env: environment, stdio: ["ignore", 2, 2] });
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   fs.rmSync(path.join(project.work, "index.ts"));
   fs.writeFileSync(
     path.join(project.work, "index.ts"),

@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import { plainSecrets } from "../../components/secrets";
 import { parsedCloud, readStackFile, set, SEED } from "../fixtures/config/fixtures";
 import { Project, tellTales } from "../engine/support/engine";
@@ -21,7 +22,7 @@ let project: Project;
 let world: World;
 
 test.before(async () => {
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   await configure(500);
   world = await World.open(project, cloud, { runner: true });
 });

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import test, { type ExecutionContext } from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import type { Finding } from "../../cli/operations/drift/scan";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import type { Outcome as Said } from "../unit/support/runner";
@@ -21,7 +22,7 @@ let project: Project;
 let world: World;
 
 test.before(async () => {
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   world = await World.open(project, cloud, { runner: true });
   await configure(options);
 });

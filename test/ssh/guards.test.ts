@@ -3,6 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import test, { type ExecutionContext } from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import { eventually } from "../../components/access/openstack";
 import { nameOf, type ResourceState } from "../../components/core/state";
 import { Project } from "../engine/support/engine";
@@ -22,7 +23,7 @@ let project: Project;
 let world: World;
 
 test.before(async () => {
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   world = await World.open(project, parsedCloud(options, STACK));
 });
 

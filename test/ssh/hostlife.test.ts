@@ -1,4 +1,5 @@
 import test from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import { parsedCloud, readStackFile, set, type Options } from "../fixtures/config/fixtures";
 import { Project, type Outcome } from "../engine/support/engine";
 import { World, type Received } from "./support/world";
@@ -24,7 +25,7 @@ let project: Project;
 let world: World;
 
 test.before(async () => {
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   world = await World.open(project, cloud);
 });
 

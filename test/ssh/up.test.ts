@@ -1,5 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import test from "ava";
+import { BEFORE_THE_RECORD } from "../../components/config/first-values";
 import { servicesIn } from "../../components/core/catalogue";
 import { plainSecrets } from "../../components/secrets";
 import { BUILT_IN } from "../../components/services";
@@ -24,7 +25,7 @@ let world: World;
 let said = "";
 
 test.before(async () => {
-  project = await Project.open(STACK);
+  project = await Project.open(STACK, BEFORE_THE_RECORD);
   world = await World.open(project, cloud);
 });
 

@@ -6,6 +6,7 @@ import type { Outcome as Ended } from "../../../components/util/process";
 import { stackFileText, type Options, SEED } from "../../fixtures/config/fixtures";
 import { runPulumi } from "../../../components/core/pulumi";
 import { linkProject, ownEnvironment } from "../../../cli/project/room";
+import { type FirstValues, newestValues } from "../../../components/config/first-values";
 
 /** The real engine on this program, in a project folder, a state backend and a lab's folder of a test's own. */
 
@@ -33,15 +34,15 @@ export class Project {
   readonly labState = path.join(this.folder, "lab-state");
   private readonly backend = path.join(this.folder, "backend");
 
-  private constructor() {
+  private constructor(private readonly firstValues: FirstValues) {
     fs.mkdirSync(this.backend);
     linkProject(REPOSITORY, this.work);
   }
 
-  /** A project with an empty stack. */
-  static async open(stack: string): Promise<Project> {
+  /** A project with an empty stack. @param firstValues Default: today's release, with TLS between the hosts. */
+  static async open(stack: string, firstValues = newestValues()): Promise<Project> {
     needPulumi();
-    const project = new Project();
+    const project = new Project(firstValues);
     const made = await project.pulumi("stack", "init", stack, "--no-select");
     if (made.status !== 0) throw new Error(made.stderr);
     return project;
@@ -52,6 +53,7 @@ export class Project {
       backend: this.backend,
       labState: this.labState,
       passphrase: "engine-test",
+      firstValues: this.firstValues,
     });
   }
 

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { BEFORE_THE_RECORD } from "../../../components/config/first-values";
 import { committed } from "../../cloud/support/scratch";
 import type { Cloud } from "../../../components/config";
 import { withLabDefaults } from "../../../components/config/lab-defaults";
@@ -49,7 +50,7 @@ export class Machines {
       ...optionsOf(committed(prefix, "five")),
       lab: { slowMachine: isSlowMachine() },
     };
-    const project = await Project.open(stack);
+    const project = await Project.open(stack, BEFORE_THE_RECORD);
     fs.rmSync(path.join(project.work, "index.ts"));
     fs.writeFileSync(
       path.join(project.work, "index.ts"),
