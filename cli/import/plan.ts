@@ -139,11 +139,11 @@ export function readPlan(name: string): Plan {
   return data;
 }
 
-/** These stay when they are empty, to show what a person can fill in. */
 /** It does that before it reads user data, so nothing in the new cloud can prevent it. */
 export const CLOUDBASE_INIT =
   "Cloudbase-Init would reset its account's password, and lose what Windows has encrypted with it. Fix: disable the service cloudbase-init if it has one, and set cloudbaseInit: false in the plan";
 
+/** These stay when they are empty, to show what a person can fill in. */
 const SHOWN = ["addresses", "blockers", "ports"];
 
 export function writePlan(name: string, draft: Draft<Plan>): void {
@@ -170,14 +170,15 @@ export function chosen(whole: Plan, names: readonly string[]): Plan {
       `expected one server ${each} in the plan, got ${found.length}. Fix: give its name or its id, as the plan has them`,
     );
   });
-  const blocked = (names.length > 0 ? wanted : all).find(({ blockers }) => blockers.length > 0);
+  const moving = names.length > 0 ? wanted : all;
+  const blocked = moving.find(({ blockers }) => blockers.length > 0);
   if (blocked)
     throw new Error(
       printable(
         `${blocked.name} is blocked: ${blocked.blockers[0]!}. Then write the plan again, or name only the other servers`,
       ),
     );
-  const unready = (names.length > 0 ? wanted : all).find(({ cloudbaseInit }) => cloudbaseInit);
+  const unready = moving.find(({ cloudbaseInit }) => cloudbaseInit);
   if (unready) throw new Error(printable(`${unready.name}: ${CLOUDBASE_INIT}`));
   if (names.length === 0) return whole;
   const projects = whole.projects.map((each) => ({

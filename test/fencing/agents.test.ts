@@ -284,13 +284,16 @@ function program({ image }: Controller, name: string, text: string): void {
   image.must(`cd /usr/local/bin && cat >${name} && chmod +x ${name}`, `#!/bin/bash\n${text}\n`);
 }
 
+const sshd = (hostKey: string): string =>
+  `/usr/sbin/sshd -f /dev/null -h ${hostKey} -o AuthorizedKeysFile=/etc/openstack-ha/fence-key.pub -o StrictModes=no -o ListenAddress=127.0.0.1`;
+
 /** With an SSH server as its hypervisor, which has no virsh yet. */
 async function guest(t: ExecutionContext): Promise<Controller> {
   const ctl1 = await Controller.of(t, virtual);
   ctl1.image
     .must(`set -e; key=/etc/openstack-ha/fence-key; rm $key; ssh-keygen -q -t ed25519 -N "" -f $key
     mount -t devpts devpts /dev/pts; mkdir /run/sshd; rm /usr/bin/virsh
-    /usr/sbin/sshd -f /dev/null -h $key -o AuthorizedKeysFile=$key.pub -o StrictModes=no -o ListenAddress=127.0.0.1`);
+    ${sshd("$key")}`);
   await ctl1.listens(22);
   return ctl1;
 }
@@ -324,7 +327,7 @@ test("virsh: another machine at a hypervisor's address isn't believed", async (t
   t.is((await ctl1.fence("ctl2", "off")).status, 0);
   ctl1.image.must(`set -e; ssh-keygen -q -t ed25519 -N "" -f /run/other
     kill $(cat /run/sshd.pid); while ss -Hltn sport 22 | grep -q .; do sleep 0.1; done
-    /usr/sbin/sshd -f /dev/null -h /run/other -o AuthorizedKeysFile=/etc/openstack-ha/fence-key.pub -o StrictModes=no -o ListenAddress=127.0.0.1`);
+    ${sshd("/run/other")}`);
   await ctl1.listens(22);
   t.is((await ctl1.fence("ctl2", "off")).status, 1);
 });

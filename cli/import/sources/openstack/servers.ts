@@ -86,6 +86,7 @@ async function shutdownOf(
 ): Promise<Draft<Server>> {
   const given = properties.os_shutdown_timeout?.trim() ?? "";
   const shutdownSeconds = /^\d+$/.test(given) ? Number(given) : undefined;
+  if (status !== "SHUTOFF" && !stopByNova) return { shutdownSeconds, shutdown: "inside" };
   const seconds = shutdownSeconds ?? NOVA_SECONDS;
   const wasCut = (await lastPowerCut(api, id, seconds)) !== undefined;
   if (status === "SHUTOFF") {
@@ -100,11 +101,11 @@ async function shutdownOf(
     wasCut ||
     seconds < NOVA_SECONDS ||
     (systemOf(properties) === "windows" && shutdownSeconds === undefined);
-  if (stopByNova && isSlow)
+  if (isSlow)
     found.push({
       note: `Nova would cut its power after ${seconds} s, so run asks you to shut it down from inside`,
     });
-  return { shutdownSeconds, shutdown: stopByNova && !isSlow ? "nova" : "inside" };
+  return { shutdownSeconds, shutdown: isSlow ? "inside" : "nova" };
 }
 
 async function publicKeyOf(
