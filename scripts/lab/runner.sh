@@ -28,6 +28,8 @@ cgroup=/sys/fs/cgroup/$HOST_CGROUP
 mount -t overlay overlay -o "lowerdir=$HOST_LOWER,upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
 
 binds=("--bind=$HOST_DEVICES")
+# Real hosts have it, and restic mounts its backups with it.
+[[ ! -c /dev/fuse ]] || binds+=(--bind=/dev/fuse)
 disk=${dir%/hosts/*}/disks/$HOST_NAME
 if [[ -e $disk ]]; then
   # On a machine without loop devices, Ceph uses the file itself.
