@@ -7,7 +7,15 @@ export const COULD_NOT_RUN = 2;
 export class Problem extends Error {}
 
 /** Commands whose second word is a verb. */
-export const GROUPS = ["certificate", "config", "host", "import", "lab", "secret"] as const;
+export const GROUPS = [
+  "certificate",
+  "config",
+  "host",
+  "import",
+  "lab",
+  "secret",
+  "server-backup",
+] as const;
 
 /** A message whose suggested commands are for the stack that it is about, and not for `dev`. */
 export function forThisStack(message: string, stack = process.env.STACK ?? "dev"): string {

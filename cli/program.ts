@@ -273,6 +273,17 @@ command("usage", "sum up the processor, memory, volume and address hours of each
   .option("--to <date>", "the last day, which counts whole, or a time (default: now)")
   .addOption(new Option("--csv", "print CSV").conflicts("json"))
   .option(...JSON_);
+command(
+  "audit [resource]",
+  "list who has changed what through the APIs, or one thing by its name or id",
+)
+  .option("--user <name>", "only this user's changes")
+  .option("--project <name>", "only those made in this project")
+  .option("--from <date>", "the first day in UTC, or a time")
+  .option("--to <date>", "the last day, which counts whole, or a time")
+  .option("--limit <number>", "at most so many, the newest", wholeNumber, 200)
+  .addOption(new Option("--csv", "print CSV").conflicts("json"))
+  .option(...JSON_);
 command("support", "write an archive of versions, status and logs, without secrets")
   .option("--output <file>", "(default: support-STACK-DATE.tar.gz)")
   .option("--hours <number>", "how far back the journals go", wholeNumber, 24);
@@ -322,6 +333,41 @@ command("restore [backup]", "reinstall all controllers from a backup, by default
   )
   .option(...FROM)
   .option(...YES);
+const serverBackup = group("server-backup", "backups of servers (VMs) and volumes");
+const PROJECT = ["--project <name>", "only those of this project"] as const;
+command(
+  "status",
+  "list each server's policy, its last backup, and why it has none",
+  serverBackup,
+).option(...JSON_);
+command(
+  "now [name...]",
+  "back up these servers or volumes, or all that have a policy",
+  serverBackup,
+);
+command("list [name...]", "list what the repository has, or the backups of these", serverBackup)
+  .option(...PROJECT)
+  .option(...JSON_);
+command("restore [name...]", "bring back deleted servers, volumes or single disks", serverBackup)
+  .option("--project <name>", "where the names are. Without names, all of this project")
+  .option(
+    "--at <time>",
+    "the last backup up to this day or time in UTC, or a backup's id (default: the newest)",
+  )
+  .addOption(new Option("--beside", "make copies, with other addresses").conflicts("inPlace"))
+  .option("--in-place", "overwrite the disks of those that exist")
+  .addOption(
+    new Option("--abandon", "undo an unfinished restore in place").conflicts(["beside", "inPlace"]),
+  )
+  .option(...YES);
+command("check", "restore a sample and compare it, then remove old backups", serverBackup);
+command("password", "print the password that encrypts them", serverBackup);
+command(
+  "undelete [name...]",
+  "bring back deleted volumes or servers' disks. Without a name, list them",
+)
+  .option(...PROJECT)
+  .option(...JSON_);
 const secret = group("secret", "replace or recover passwords and keys");
 command("rotate", "move the cloud to a new seed, or go on with that", secret)
   .requiredOption("--all", "all that come from the seed; for a single one, raise secretVersions")

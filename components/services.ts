@@ -57,6 +57,8 @@ import { ovn } from "./openstack/ovn/ovn";
 import { options as placementOptions } from "./openstack/placement/options";
 import { placement } from "./openstack/placement/placement";
 import { unfinished } from "./openstack/unfinished/unfinished";
+import { auditTrail } from "./operations/audit-trail/audit-trail";
+import { options as auditOptions } from "./operations/audit-trail/options";
 import { backup } from "./operations/backup/backup";
 import { options as backupOptions } from "./operations/backup/options";
 import { exporters } from "./operations/exporters/exporters";
@@ -70,8 +72,13 @@ import { metricsProxy } from "./operations/metrics-proxy/metrics-proxy";
 import { prometheus } from "./operations/prometheus/prometheus";
 import { release } from "./operations/release/release";
 import { restore } from "./operations/restore/restore";
+import { options as serverBackupOptions } from "./operations/server-backup/options";
+import { serverBackup } from "./operations/server-backup/server-backup";
+import { serverHold } from "./operations/server-hold/server-hold";
 import { options as timeOptions } from "./operations/time/options";
 import { time } from "./operations/time/time";
+import { options as undeleteOptions } from "./operations/undelete/options";
+import { undelete } from "./operations/undelete/undelete";
 import { options as updatesOptions } from "./operations/updates/options";
 import { updates } from "./operations/updates/updates";
 import { cephClient } from "./shared/ceph-client/ceph-client";
@@ -137,6 +144,10 @@ const ALL = {
   release,
   backup,
   restore,
+  undelete,
+  "server-hold": serverHold,
+  "server-backup": serverBackup,
+  "audit-trail": auditTrail,
   "metrics-proxy": metricsProxy,
   exporters,
   "mariadb-exporter": mariadbExporter,
@@ -178,6 +189,9 @@ const OPTIONS = {
   logs: logsOptions,
   updates: updatesOptions,
   backup: backupOptions,
+  undelete: undeleteOptions,
+  "server-backup": serverBackupOptions,
+  "audit-trail": auditOptions,
   exporters: exportersOptions,
 };
 

@@ -14,6 +14,9 @@ export const IMAGE = "image";
 export const NETWORK = "network";
 export const VOLUME = "volumev3";
 
+/** A cloud, or the records of one in a backup. */
+export type Reader = Pick<OpenStack, "ask" | "get" | "offers">;
+
 type Texts = Readonly<Record<string, string>>;
 
 export interface Named {
@@ -180,25 +183,25 @@ export const query = (values: Texts): string =>
   Object.keys(values).length > 0 ? `?${new URLSearchParams(values).toString()}` : "";
 
 export const neutron = <K extends keyof Neutron>(
-  api: OpenStack,
+  api: Reader,
   kind: K,
   filter: Texts = {},
 ): Promise<Neutron[K][]> =>
   api.get(NETWORK, `/v2.0/${kind}${query(filter)}`, kind.replace("-", "_"));
 
-export const serversOf = (api: OpenStack, project_id: string): Promise<ApiServer[]> =>
+export const serversOf = (api: Reader, project_id: string): Promise<ApiServer[]> =>
   api.get(COMPUTE, `/servers/detail${query({ all_tenants: "1", project_id })}`, "servers");
 
-export const volumesOf = (api: OpenStack, project_id: string): Promise<ApiVolume[]> =>
+export const volumesOf = (api: Reader, project_id: string): Promise<ApiVolume[]> =>
   api.get(VOLUME, `/volumes/detail${query({ all_tenants: "1", project_id })}`, "volumes");
 
-export const imagesOf = (api: OpenStack, owner: string, filter: Texts = {}): Promise<ApiImage[]> =>
+export const imagesOf = (api: Reader, owner: string, filter: Texts = {}): Promise<ApiImage[]> =>
   api.get(IMAGE, `/v2/images${query({ owner, visibility: "all", ...filter })}`, "images");
 
-export const getServer = (api: OpenStack, id: string): Promise<ApiServer> =>
+export const getServer = (api: Reader, id: string): Promise<ApiServer> =>
   api.get(COMPUTE, `/servers/${id}`, "server");
 
-export const attachmentsOf = (api: OpenStack, id: string): Promise<ApiAttachment[]> =>
+export const attachmentsOf = (api: Reader, id: string): Promise<ApiAttachment[]> =>
   api.get(COMPUTE, `/servers/${id}/os-volume_attachments`, "volumeAttachments");
 
 /** Such as vda, also for /dev/vda1. */
@@ -212,20 +215,20 @@ export const rootAttachment = (
 ): ApiAttachment | undefined =>
   attachments.find(({ device }) => device && deviceName(device) === deviceName(root));
 
-export const diagnosticsOf = async (api: OpenStack, id: string): Promise<Diagnostics> =>
+export const diagnosticsOf = async (api: Reader, id: string): Promise<Diagnostics> =>
   (await api.ask("GET", COMPUTE, `/servers/${id}/diagnostics`)) as Diagnostics & Json;
 
 /** The newest is first. */
 export const actionsOf = (
-  api: OpenStack,
+  api: Reader,
   id: string,
 ): Promise<Record<"action" | "request_id", string>[]> =>
   api.get(COMPUTE, `/servers/${id}/os-instance-actions`, "instanceActions");
 
-export const getVolume = (api: OpenStack, id: string): Promise<ApiVolume> =>
+export const getVolume = (api: Reader, id: string): Promise<ApiVolume> =>
   api.get(VOLUME, `/volumes/${id}`, "volume");
 
-export const getImage = async (api: OpenStack, id: string): Promise<ApiImage> =>
+export const getImage = async (api: Reader, id: string): Promise<ApiImage> =>
   (await api.ask("GET", IMAGE, `/v2/images/${id}`)) as ApiImage;
 
 /** Undefined if the API answers 404. */

@@ -27,6 +27,7 @@ function identities(from: DiskFile): string[] {
 function keysOf(from: From): string[] {
   if ("blank" in from) return [];
   if ("file" in from) return identities(from);
+  if ("backup" in from) return [`${from.backup} ${from.item} ${from.disk}`];
   if ("kind" in from) return [`${from.kind} ${from.id.toLowerCase()}`];
   return ["volume" in from ? from.volume : from.path];
 }

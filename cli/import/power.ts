@@ -1,5 +1,5 @@
 import type { OpenStack } from "../../components/access/openstack";
-import { actionsOf, COMPUTE, getServer, reaches } from "./api";
+import { actionsOf, COMPUTE, getServer, reaches, type Reader } from "./api";
 
 /**
  * Nova's stop presses the power button, waits, and then cuts the power. The status is SHUTOFF either way. The time is fixed when a
@@ -17,7 +17,7 @@ interface Event {
 
 /** @returns how long its last stop took, if that was all the time that Nova gives it. */
 export async function lastPowerCut(
-  api: OpenStack,
+  api: Reader,
   id: string,
   limit: number,
 ): Promise<number | undefined> {

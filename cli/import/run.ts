@@ -7,6 +7,7 @@ import { outageOf, type Way } from "./outage";
 import { chosen, contents, type Disk, type Plan } from "./plan";
 import { report } from "./proof";
 import { Source } from "./source";
+import type { RemoteSource } from "./sources/remote";
 import { checkTarget, type Work } from "./target/check";
 import { importImage } from "./target/images";
 import { bindFloatingIps, ensureNetworking } from "./target/networks";
@@ -23,6 +24,8 @@ export interface Request {
   readonly servers: readonly string[];
   /** For downloads. */
   readonly folder: string;
+  /** The plan's source, if it is a backup. */
+  readonly remote?: RemoteSource;
   /** Gets what will happen, after all checks and before any change. */
   readonly approve: (summary: readonly string[]) => Promise<boolean>;
 }
@@ -50,11 +53,16 @@ async function outagesOf(target: Target, source: Source, { toCopy }: Work): Prom
 
 /** Carries out a plan, or the rest of it. All that causes no outage comes first, and then one server at a time. */
 export async function runImport(target: Target, request: Request): Promise<void> {
-  const { folder, plan } = request;
+  const { folder, plan, remote } = request;
   // Its disks have the names of downloads, which are deleted after the copy.
   if (fs.existsSync(exportedPlan(folder)))
     throw new Error(`--work: ${folder} has an export, which must stay. Fix: name another folder`);
-  const source = new Source(plan.source, new Downloads(folder, target.say), target.say);
+  const source = new Source(
+    plan.source,
+    new Downloads(folder, target.say),
+    target.say,
+    remote && Promise.resolve(remote),
+  );
   try {
     await carryOut(target, source, request);
   } finally {
@@ -71,7 +79,8 @@ async function carryOut(
   const part = chosen(plan, servers);
   const all = await checkTarget(target, plan, part);
   const toCopy = all.flatMap((work) => work.toCopy);
-  need("prlimit", "qemu-img", "qemu-nbd");
+  const isRestore = plan.source.kind === "backup";
+  if (!isRestore) need("prlimit", "qemu-img", "qemu-nbd");
   await source.check(
     toCopy,
     all.flatMap(({ images, volumes }) => [...images, ...volumes]),
@@ -79,7 +88,7 @@ async function carryOut(
   await tryConverters(toCopy, say);
   const summary = await Array.fromAsync(all, async (work) => [
     summaryOf(work),
-    ...(await outagesOf(target, source, work)),
+    ...(isRestore ? [] : await outagesOf(target, source, work)),
   ]);
   if (!(await approve(summary.flat()))) return;
 

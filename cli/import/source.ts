@@ -25,6 +25,8 @@ export interface Data {
   readonly open: () => Promise<LocalDisk>;
   /** For after the copy: what shows that the file had the source's data. @throws Error if the source has changed. */
   readonly confirm: () => Promise<Proof>;
+  /** Instead of both, if its source writes to the volume of this id. */
+  readonly fill?: ((volume: string) => Promise<Proof>) | undefined;
 }
 
 const SECTOR = 512;
@@ -47,17 +49,19 @@ export function checkSize(
 
 export function openRemote(origin: Plan["source"], say: Say): Promise<RemoteSource> {
   if (origin.kind === "files") throw new Error("a plan of files has no other source");
+  if (origin.kind === "backup")
+    throw new Error("this is the plan of a restore. Fix: run ./cloud server-backup restore again");
   if (origin.kind === "proxmox") return Promise.resolve(proxmoxRemote(origin, say));
   return origin.kind === "vsphere" ? vSphereRemote(origin) : openStackRemote(origin, say);
 }
 
 export class Source {
-  private opened: Promise<RemoteSource> | undefined;
-
+  /** @param opened Its source, if only the caller can reach that. */
   constructor(
     private readonly origin: Plan["source"],
     readonly downloads: Downloads,
     readonly say: Say,
+    private opened?: Promise<RemoteSource> | undefined,
   ) {}
 
   /** An import that is finished doesn't need its source. */
@@ -160,12 +164,15 @@ export class Source {
           Promise.resolve(this.downloads.blank(id, version, (item as Disk).sizeGiB * GIB)),
         confirm: () => Promise.resolve(checked()),
       };
-    if (!("file" in from))
+    if (!("file" in from)) {
+      const { fill } = await this.remote();
       return {
         ...versions,
         open: () => this.download(item, server, version),
         confirm: () => Promise.resolve(this.downloads.proof(id, version)),
+        fill: fill && ((volume) => fill(item as Disk, volume)),
       };
+    }
     const confirm = async (): Promise<Proof> => {
       const open = [...checkUnused(from), ...(server ? await checkVmOff(server) : [])];
       await this.checkUnchanged(item, server, version);

@@ -24,7 +24,9 @@ export interface Notice {
 
 /** Whether `status` fails for it. */
 export const isUrgent = ({ topic }: Pick<Notice, "topic">): boolean =>
-  ["backup", "bmc-unverified", "closed", "expiry", "exposed", "setup"].includes(topic);
+  ["backup", "bmc-unverified", "closed", "expiry", "exposed", "server-backup", "setup"].includes(
+    topic,
+  );
 
 /** Lines of one topic, so that none hides another. */
 const MOST_LINES = 8;

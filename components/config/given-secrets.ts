@@ -27,7 +27,14 @@ export const CEPH_KEYS: readonly string[] = [
 interface Users extends Partial<
   Pick<
     Cloud,
-    "backup" | "ldap" | "monitoring" | "openid" | "services" | "volumeBackends" | "volumeBackups"
+    | "backup"
+    | "ldap"
+    | "monitoring"
+    | "openid"
+    | "serverBackups"
+    | "services"
+    | "volumeBackends"
+    | "volumeBackups"
   >
 > {
   readonly catalogue: Cloud["catalogue"];
@@ -45,6 +52,7 @@ export function givenSecrets(users: Users): string[] {
     ...(ceph?.external?.users.nova ? ["ceph-nova"] : []),
     ...backupSecrets(users),
     ...(backup?.accessKey ? ["backup-bucket"] : []),
+    ...(users.serverBackups?.accessKey ? ["server-backup-bucket"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),
     ...(openid ? ["openid-client"] : []),

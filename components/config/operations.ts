@@ -1,32 +1,77 @@
+import type { Cloud } from "./cloud";
 import type { Receiver } from "./given-secrets";
+import { hasCompute } from "./layout";
 import { DEBIANS_RELEASE, parseFix, parseLock } from "./release";
 import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
-/** The rules for `backup`, `logs`, `monitoring`, `release` and `updates`. */
+/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups`, `undelete` and `updates`. */
 export function checkOperations(candidate: Candidate, report: Report, warn: Report): void {
-  const { backup, logs } = candidate.settings;
-  for (const [name, block] of Object.entries({ backup, logs }))
+  const { backup, logs, serverBackups } = candidate.settings;
+  for (const [name, block] of Object.entries({ backup, logs, serverBackups }))
     if (block?.authority) read(`${name}.authority`, block.authority, candidate.texts, report);
-  checkRepository(candidate, report);
+  checkRepositories(candidate, report);
+  checkServerBackups(candidate, report);
   checkReceivers(candidate, report);
   checkUpdates(candidate, report);
   checkRelease(candidate, report, warn);
 }
 
-function checkRepository({ settings: { backup } }: Candidate, report: Report): void {
-  if (!backup) return;
-  for (const [kind, option, fix] of [
-    ["s3", "accessKey", "set it, and the secret backup-bucket"],
-    ["sftp", "hostKey", "set what `ssh-keyscan -t ed25519 HOST` shows"],
-  ] as const) {
-    const isNeeded = backup.repository.startsWith(`${kind}:`);
-    if (isNeeded && !backup[option])
-      report(`backup.${option}`, `is missing, and a repository with ${kind} needs it`, fix);
-    if (!isNeeded && backup[option])
-      report(`backup.${option}`, `only a repository with ${kind} has one`, "remove it");
-  }
+function checkRepositories(
+  { settings: { backup, serverBackups } }: Candidate,
+  report: Report,
+): void {
+  for (const [name, block, secret] of [
+    ["backup", backup, "backup-bucket"],
+    ["serverBackups", serverBackups, "server-backup-bucket"],
+  ] as const)
+    for (const [kind, option, fix] of [
+      ["s3", "accessKey", `set it, and the secret ${secret}`],
+      ["sftp", "hostKey", "set what `ssh-keyscan -t ed25519 HOST` shows"],
+    ] as const) {
+      const isNeeded = block?.repository.startsWith(`${kind}:`);
+      if (isNeeded && !block?.[option])
+        report(`${name}.${option}`, `is missing, and a repository with ${kind} needs it`, fix);
+      if (!isNeeded && block?.[option])
+        report(`${name}.${option}`, `only a repository with ${kind} has one`, "remove it");
+    }
+  if (backup && backup.repository === serverBackups?.repository)
+    report(
+      "serverBackups.repository",
+      "is also backup.repository, which has another password",
+      "choose another bucket or folder",
+    );
+}
+
+/** Backups need it too: their snapshots would keep Nova and Cinder from removing a disk. */
+export const keepsDeleted = ({
+  serverBackups,
+  undelete,
+}: Pick<Cloud, "serverBackups" | "undelete">): boolean => (serverBackups ?? undelete) !== undefined;
+
+function checkServerBackups({ settings, shape }: Candidate, report: Report): void {
+  const { ceph, serverBackups, undelete } = settings;
+  for (const [name, block] of Object.entries({ serverBackups, undelete }))
+    if (block && ceph && shape && !(ceph.enabled && hasCompute(shape.hosts)))
+      report(name, "the cloud has no servers (VMs) with disks in Ceph", "remove it");
+  if (!serverBackups) return;
+  const policies = Object.entries(serverBackups.policies);
+  if (policies.length === 0)
+    report(
+      "serverBackups.policies",
+      "is empty, so nothing would get a backup",
+      "remove it, or add a policy",
+    );
+  if ("none" in serverBackups.policies)
+    report("serverBackups.policies.none", "users choose this name for no backups", "rename it");
+  const [first, second] = policies.filter(([, policy]) => policy.default).map(([name]) => name);
+  if (second)
+    report(
+      `serverBackups.policies.${second}.default`,
+      `${first!} is the default already`,
+      "remove it from one",
+    );
 }
 
 const OF_TYPE: Readonly<Record<Receiver["type"], readonly string[]>> = {

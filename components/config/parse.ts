@@ -221,6 +221,7 @@ function complete(
     ...(settings.ldap && { ldap: withAuthority(settings.ldap, texts) }),
     ...(settings.openid && { openid: withAuthority(settings.openid, texts) }),
     ...(settings.backup && { backup: withAuthority(settings.backup, texts) }),
+    ...(settings.serverBackups && { serverBackups: withAuthority(settings.serverBackups, texts) }),
     ...(settings.logs && { logs: withAuthority(settings.logs, texts) }),
     ...(settings.updates.record && { update: parseRecord(texts[settings.updates.record]!) }),
     ...(settings.updates.lock && { lock: parseLock(texts[settings.updates.lock]!) }),

@@ -219,3 +219,15 @@ export const aptSource = text(
   "is not a line of apt's sources.list without a password",
   "write one such as deb http://mirror.example.org/debian trixie main",
 );
+
+/** Of restic. */
+export const repository = text(
+  /^(?:s3:(?:https?:\/{2})?[\w.:-]+\/|sftp:(?:\/{2})?\w[\w.-]*@\w[\w.-]*[:/]|\/)[^\p{Cc}$]+$/u,
+  "is not a repository of restic",
+  "write s3:HOST/BUCKET, sftp:USER@HOST:/FOLDER, or the absolute path of a mounted folder",
+  (value) =>
+    value
+      .replace(/^s3:\/{2}/i, "s3:")
+      .replace(/^\w+:/, (kind) => kind.toLowerCase())
+      .replace(/\/+$/, ""),
+);

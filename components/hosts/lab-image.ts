@@ -28,7 +28,9 @@ export function needsImage(
   );
 }
 
-/** The environment of `lab image` for each image, by its name. It takes two variables, because Linux limits one to 128 KiB. */
+const FIRST_PART = 100_000;
+
+/** The environment of `lab image` for each image, by its name. It takes several variables, because Linux limits one to 128 KiB. */
 export function imageSpecs(
   cloud: Cloud,
   secretsFrom: Pick<Secrets, "ref">,
@@ -38,7 +40,8 @@ export function imageSpecs(
     [...hosts].map(([name, host]) => [
       name,
       {
-        LAB_RUNNER: runnerScript(),
+        LAB_RUNNER: runnerScript().slice(0, FIRST_PART),
+        LAB_RUNNER_REST: runnerScript().slice(FIRST_PART),
         LAB_SPEC: sortedJson(imageSpec(cloud, name, host, secretsFrom)),
       },
     ]),

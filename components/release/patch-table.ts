@@ -1,4 +1,5 @@
 import type { Cloud } from "../config";
+import { keepsDeleted } from "../config/operations";
 import { offersTls } from "../core/tls-stages";
 
 /**
@@ -90,6 +91,30 @@ export const PATCHES: readonly Patch[] = [
    Proposal: the worker renews updated_at during a flow, and housekeeping fails those that aren't renewed.
 2. With anti-affinity, both amphorae of a pair are built at once. Nova's scheduler can send both to one host, which refuses one late.
    Proposal: build the second when the first has a host.`,
+  },
+  {
+    name: "api_audit",
+    daemons: ["apis"],
+    when: (cloud) => cloud.audit !== undefined,
+    expects: {
+      "keystonemiddleware/auth_token/__init__.py": [
+        "class BaseAuthProtocol(",
+        "self._app = app",
+        "request.token_info = data",
+      ],
+      "keystonemiddleware/audit/__init__.py": [
+        "def _create_event(self, req)",
+        "self._process_request(req)",
+        "self._process_response(req, response)",
+      ],
+    },
+    what: "puts keystonemiddleware's audit filter behind each API's check of tokens, and writes its events to the journal, as one short line for each change.",
+    why:
+      "[the audit trail](audit.md) covers all APIs. Several have no pipeline that a file could add the filter to. Its own events lack " +
+      "the id and name of what was created, and take the client's word for its address.",
+    drop: "when every API can turn the filter on by an option, and its events name the resource.",
+    report: `The audit filter's events don't have the id of a resource that a POST has created, so they can't be joined with its later changes.
+The initiator's address is the first of X-Forwarded-For, which a client chooses. Proposal: take the id from the answer, and REMOTE_ADDR.`,
   },
   {
     name: "ceph_snapshots",
@@ -220,6 +245,32 @@ Proposal: a periodic task of the conductor buries old build requests in cell0.`,
     why: "a project's name could run commands in its users' shells.",
     drop: "when both releases have the fix.",
     upstream: "OSSN-0097",
+  },
+  {
+    name: "keep_deleted",
+    daemons: ["cinder-volume", "nova-compute"],
+    when: keepsDeleted,
+    expects: {
+      "cinder/volume/drivers/rbd.py": [
+        "def delete_volume(self, volume: Volume)",
+        "def RBDProxy(self)",
+        "class RADOSClient(",
+      ],
+      "nova/virt/libvirt/driver.py": [
+        "from nova.storage import rbd_utils",
+        "def _cleanup_rbd(self, instance)",
+        "self._cleanup_rbd(instance)",
+        "disk.endswith('disk.local')",
+      ],
+      "nova/storage/rbd_utils.py": ["class RbdProxy(", "class RADOSClient("],
+    },
+    what: "Nova and Cinder rename a disk in Ceph instead of removing it. A timer removes it later.",
+    why:
+      "[a deletion can be undone](undelete.md). And the snapshot of a [backup](server-backups.md) would keep Nova from removing a " +
+      "disk, so a rebuild would keep the old one.",
+    drop: "when both can put a disk into Ceph's trash for a time. Cinder's deferred deletion does that only for some volumes.",
+    report: `Nova's RBD backend removes a disk at once. If the disk has a snapshot of another tool, _destroy_volume gives up without an error, and
+a rebuild then boots the old disk. Proposal: an option like Cinder's deferred_deletion_delay, and the trash for a disk with snapshots.`,
   },
   {
     name: "keystone_credentials",

@@ -196,7 +196,7 @@ image_role() {
   jq -cS . <<<"$SPEC" >"$BUILD/spec.json"
   image_sources "$(jq -r .suite <<<"$SPEC")" >"$BUILD/sources.list"
   apt-config dump --format '%F "%v";%n' Acquire::http::Proxy Acquire::https::Proxy >"$BUILD/proxy.conf"
-  jq -j '.runner.install // env.LAB_RUNNER' <<<"$SPEC" >"$BUILD/install"
+  jq -j '.runner.install // env.LAB_RUNNER + env.LAB_RUNNER_REST' <<<"$SPEC" >"$BUILD/install"
   count=$(jq '.steps | length' <<<"$SPEC")
   local i
   for ((i = 0; i < count; i++)); do

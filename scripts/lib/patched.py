@@ -29,7 +29,10 @@ def dense(text: str) -> str:
 
 def main(site: str, *patches: str) -> None:
     for patch in patches or patches_for(site):
-        for name, parts in TABLE[patch]["expects"].items():
+        expected = TABLE[patch]["expects"]
+        # A patch for two services may find only one of them on a host.
+        here = {name: parts for name, parts in expected.items() if Path(site, name.split("/")[0]).is_dir()}
+        for name, parts in (here or expected).items():
             file = Path(site, name)
             source = dense(file.read_text(encoding="utf-8")) if file.exists() else ""
             for part in parts:

@@ -65,6 +65,8 @@ const CASES: Record<string, string[]> = {
   LogsNotShipped: noticed("logs"),
   BackupFails: noticed("backup"),
   CloudClosed: noticed("closed"),
+  ServerBackupFails: noticed("server-backup"),
+  ServerUnprotected: noticed("unprotected"),
   CheckFails: ['openstack_ha_check_failed{service="nova",text="it"} _ 1'],
   ChecksStopped: [
     'up{job="openstack-ha-exporters"} 1',

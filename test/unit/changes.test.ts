@@ -27,6 +27,9 @@ function mismatches(
   known: Meaning | Meanings | undefined,
   path = "",
 ): string[] {
+  const named = schema.additionalProperties as JsonSchema | undefined;
+  if (named?.properties && !(known instanceof Meaning))
+    return mismatches(named, known?.["*"], `${path}.*`);
   const parts = schema.properties ?? schema.items?.properties;
   if (!parts) return known instanceof Meaning ? [] : [`${path} has no meaning`];
   if (!known || known instanceof Meaning)

@@ -3,9 +3,11 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import test from "ava";
 import { DEBIANS_RELEASE, RELEASES } from "../../components/config/release";
+import { imageSpecs } from "../../components/hosts/lab-image";
 import { runnerScript } from "../../components/hosts/runner";
 import { PATCHES } from "../../components/release/patch-table";
 import { patchFiles, sourceOf } from "../../components/release/patches";
+import { parsedCloud } from "../fixtures/config/fixtures";
 import { planOf } from "./support/plan";
 import { unitOf, withAllPatches } from "./support/patches";
 import { filesOf } from "./support/rendered";
@@ -21,7 +23,7 @@ function isPatch(file: string): boolean {
   if (file.endsWith("/after_import.py")) return false;
   if (/sys\.meta_path|@after_import/.test(text)) return true;
   const imports =
-    /^from (?:barbican|cinder|designate|glance|heat|horizon|keystone|manila|neutron|nova|octavia|oslo|placement)\S* import ([\w, ]+)/gm;
+    /^from (?:barbican|cinder|designate|glance|heat|horizon|keystone(?!auth)|manila|neutron|nova|octavia|oslo|placement)\S* import ([\w, ]+)/gm;
   const names = [...text.matchAll(imports)].flatMap(([, list]) => list!.trim().split(", "));
   const changes = new RegExp(
     `^\\s*(?:${names.join("|")})\\.[\\w.]+ = |(?<!self)\\._[a-z]\\w*\\(`,
@@ -48,10 +50,15 @@ test("the table names each file that patches OpenStack, and no other", (t) => {
   t.deepEqual(named.sort(), sources.filter(isPatch).sort());
 });
 
-test("the runner's script with all patches fits into the variable that the lab gets it in", (t) => {
-  const bytes = Buffer.byteLength(`LAB_RUNNER=${runnerScript()}`);
-  t.log(`${bytes} bytes`);
-  t.true(bytes < 128 * 1024);
+test("the runner's script with all patches fits into the variables that the lab gets it in", (t) => {
+  const specs = imageSpecs(parsedCloud(withAllPatches("2026.1"), "dev"), {
+    ref: () => ({ name: "", version: 1 }),
+  });
+  for (const { LAB_RUNNER: first, LAB_RUNNER_REST: rest } of specs.values()) {
+    t.is(first! + rest!, runnerScript());
+    for (const part of [first, rest])
+      t.true(Buffer.byteLength(`LAB_RUNNER_REST=${part!}`) < 128 * 1024);
+  }
 });
 
 test("a daemon doesn't start without a patch, and imports nothing that eventlet patches later", (t) => {

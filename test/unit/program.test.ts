@@ -654,6 +654,7 @@ const BESIDE: Readonly<Record<string, readonly [string, unknown, Options?]>> = {
   backup: BACKUP,
   "backup-ssh": BACKUP,
   "ceph-backup": BACKUP,
+  serverBackups: ["serverBackups", BACKUP[1]],
   logs: ["logs", { server: "10.77.0.1" }],
   monitoring: ["monitoring.enabled", true],
   time: ["time.enabled", true],

@@ -84,6 +84,8 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "backup.authority",
       "backup.restore.id",
       "backup.restore.rebuild",
+      "serverBackups.accessKey",
+      "serverBackups.authority",
       "monitoring.prometheus",
       // Its other values are steps of a move, which security.test.ts has.
       "security.tls",
@@ -227,8 +229,8 @@ test("a unit is started again for each file that its configure step writes", (t)
                 file,
               ),
           )
-          // Each fencing starts these.
-          .filter((file) => !/\/after-fencing[./]|@\.service$/.test(file))
+          // Each fencing or backup starts these.
+          .filter((file) => !/\/(after-fencing|hold)[./]|@\.service$/.test(file))
           // Each new QEMU reads it.
           .filter((file) => file !== "/etc/gnutls/config")
           // Certificates and limits are loaded without a restart.
@@ -239,7 +241,7 @@ test("a unit is started again for each file that its configure step writes", (t)
           // Each run of a job or command reads its files, as each visit does those of the overview.
           .filter(
             (file) =>
-              !/\/local\/bin\/|\/jobs\/|\/openstack-job-|\/token.keys|\/overview\/|\/amtool/.test(
+              !/\/local\/bin\/|\/sbin\/openstack-ha-audit$|\/jobs\/|\/openstack-job-|\/token.keys|\/overview\/|\/amtool/.test(
                 file,
               ),
           )

@@ -581,6 +581,8 @@ test.serial(
         services: ["heat"],
         tls: five.options.tls,
         logs: five.options.logs,
+        audit: five.options.audit,
+        serverBackups: five.options.serverBackups,
         security: five.options.security,
         release: "2026.1",
         monitoring: five.options.monitoring,

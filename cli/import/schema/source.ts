@@ -14,6 +14,9 @@ const file = z.strictObject({
   checksum: text.regex(/^sha(1|256|512):[\da-f]+$/, "expected sha256:DIGITS").optional(),
 });
 
+/** A disk of a server or volume, in a snapshot of restic. */
+const backup = z.strictObject({ backup: id, item: id, disk: id });
+
 export const from = z.union(
   [
     file,
@@ -21,6 +24,7 @@ export const from = z.union(
     z.strictObject({ vm: id, path: text }),
     /** As Proxmox names it, such as tank:vm-100-disk-0. */
     z.strictObject({ vm: id, volume: text.min(1) }),
+    backup,
     z.strictObject({ blank: z.literal(true) }),
   ],
   "expected file and format, or what import plan wrote",
@@ -42,6 +46,7 @@ export function parseLogin(given: string): Login | undefined {
 }
 
 export const source = z.discriminatedUnion("kind", [
+  z.strictObject({ kind: z.literal("backup") }),
   z.strictObject({ kind: z.literal("files") }),
   z.strictObject({ kind: z.literal("openstack"), cloud: name, file: text, ceph: login.optional() }),
   login.extend({ kind: z.literal("proxmox") }),
@@ -55,10 +60,15 @@ export const source = z.discriminatedUnion("kind", [
 
 export type DiskFile = z.output<typeof file>;
 export type From = z.output<typeof from>;
+export type FromBackup = z.output<typeof backup>;
 export type Login = z.output<typeof login>;
 
 /** The kind of source that has it. Any plan can have files and blank disks. */
 export function kindOf(place: From): z.output<typeof source>["kind"] | undefined {
   if ("file" in place || "blank" in place) return undefined;
+  if ("backup" in place) return "backup";
   return "kind" in place ? "openstack" : "volume" in place ? "proxmox" : "vsphere";
 }
+
+/** Whether its server is on another machine, and may run until the import shuts it down. */
+export const isRemote = (place: From): boolean => ![undefined, "backup"].includes(kindOf(place));

@@ -1,6 +1,7 @@
 import type { Blocks, LiveDisk } from "../../operations/blocks/disk";
 import type { Remote } from "../download";
 import type { Disk, Image, Server } from "../plan";
+import type { Proof } from "../proof";
 import type { Say } from "../tools";
 
 /** A source on another machine. It changes no disk there. */
@@ -19,6 +20,8 @@ export interface RemoteSource {
   readonly live?: (disk: Disk) => Promise<LiveDisk | undefined>;
   /** Instead of `offer`: a disk whose server is off, to read in any order. */
   readonly blocks?: (disk: Disk) => Promise<Blocks>;
+  /** Instead of `offer`: it writes the disk into a volume itself. */
+  readonly fill?: (disk: Disk, volume: string) => Promise<Proof>;
   /** Ends its connections. */
   readonly close?: () => Promise<void>;
 }

@@ -1,6 +1,7 @@
 import { COMPUTE, imagesOf, serversOf, VOLUME, volumesOf } from "../api";
 import { checkImageSize } from "../glance";
 import type { Disk, Image, Plan, Project, Server } from "../plan";
+import { isRemote } from "../schema/source";
 import { portsOf } from "./addresses";
 import { checkAddresses } from "./check-addresses";
 import { checkGroups } from "./groups";
@@ -91,7 +92,7 @@ async function checkProject(
   for (const same of Map.groupBy(disks, ({ type }) => type).values())
     if (!(await routeOf(target, same[0]!)).ceph)
       // The server of a file is off already.
-      for (const disk of same.filter(({ from }) => !("file" in from || "blank" in from)))
+      for (const disk of same.filter(({ from }) => isRemote(from)))
         checkImageSize(disk, PROJECT_IMAGES_GIB, "this cloud's user_storage_quota of Glance");
   const gigabytes = disks
     .filter((each) => !findVolume(volumes, each))

@@ -13,6 +13,7 @@ import {
   volumesOf,
 } from "../api";
 import type { Server } from "../plan";
+import { isRemote } from "../schema/source";
 import { digest } from "../tools";
 import { bootProperties, mappingsOf } from "./hardware";
 import type { Workplace } from "./servers";
@@ -70,9 +71,9 @@ export async function tryHardware(place: Workplace, server: Server, flavor: stri
   const known = proven.getOrInsert(member, new Set());
   await removeTrial(admin, tenant.id);
   // The server of a file is off already, and a copy begins only after a trial.
-  const isRemote = disks.some(({ from }) => !("file" in from || "blank" in from));
+  const mayRun = disks.some(({ from }) => isRemote(from));
   const there = await volumesOf(admin, tenant.id);
-  if (!isRemote || known.has(shape) || disks.some((disk) => findVolume(there, disk))) return;
+  if (!mayRun || known.has(shape) || disks.some((disk) => findVolume(there, disk))) return;
 
   say(`${name}: trying its flavor and hardware with an empty server`);
   const failure = await boot(place, server, flavor).then(

@@ -273,6 +273,11 @@ export class Volumes {
       const { id } = await this.writable(disk, type);
       return { id, proof: checked("it is blank, as planned") };
     }
+    if (data.fill) {
+      const { id } = await this.writable(disk, type);
+      this.target.say(`${disk.name}: copying`);
+      return { id, proof: await data.fill(id) };
+    }
     return ceph
       ? this.directly(ceph, disk, data, type, filled)
       : this.throughGlance(disk, data, type);

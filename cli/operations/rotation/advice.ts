@@ -57,7 +57,7 @@ function othersWithKeys(cloud: Cloud): [who: string, secret: string][] {
       "ssh-deployer",
     ],
     [cloud.backend === "libvirt", "the hypervisors", "libvirt-fence"],
-    [cloud.backup?.hostKey, "the backups' server", "backup-ssh"],
+    [cloud.backup?.hostKey ?? cloud.serverBackups?.hostKey, "the backups' server", "backup-ssh"],
   ];
   return all.filter(([has]) => has).map(([, who, secret]) => [who, secret]);
 }
@@ -89,6 +89,9 @@ export function leftToOperator(cloud: Cloud): string[] {
       ? [
           "The older backups fit only the old seed. Set a new backup.repository, take a backup, and save its password.",
         ]
+      : []),
+    ...(cloud.serverBackups
+      ? ["The servers' backups have a new password. Save it: ./cloud server-backup password"]
       : []),
     ...(cloud.monitoring.scrapers.length > 0
       ? ["Export the files for your own Prometheus again."]

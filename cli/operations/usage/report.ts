@@ -71,7 +71,7 @@ export function asTable({ from, measures, projects, to }: Usage): string {
  * A spreadsheet takes a cell for a formula, a number or a date unless it begins with a letter or an apostrophe. Where the separator is
  * a semicolon, a cell also begins after one.
  */
-function asText(name: string): string {
+export function asText(name: string): string {
   const marked = printable(name)
     .replace(
       /^(?=\P{L}|(?:true|false|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[ ./-]?\d+)$)/iu,

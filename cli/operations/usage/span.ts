@@ -11,8 +11,8 @@ const TIME = z.iso.datetime({ local: true, offset: true });
 const FORM =
   /^(\d{4})[-/.](\d\d?)[-/.](\d\d?)(?:[T ](\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?(?:Z|UTC|([+-]\d\d):?(\d\d))?)?$/i;
 
-/** A day as `--to` counts whole. */
-function moment(flag: "--from" | "--to", text: string): Date {
+/** A day counts whole, unless it is a beginning. */
+export function moment(flag: "--at" | "--from" | "--to", text: string): Date {
   const [, year, month, day, hour, minute, second, ahead, aheadMinutes] =
     FORM.exec(text.trim()) ?? [];
   const two = (part = ""): string => part.padStart(2, "0");
@@ -22,7 +22,7 @@ function moment(flag: "--from" | "--to", text: string): Date {
     throw new Error(
       `${flag}: expected a date, got ${JSON.stringify(text)}. Fix: write it as 2027-01-31, or as 2027-01-31T12:00`,
     );
-  return new Date(Date.parse(clean) + (flag === "--to" && hour === undefined ? DAY_MS : 0));
+  return new Date(Date.parse(clean) + (flag !== "--from" && hour === undefined ? DAY_MS : 0));
 }
 
 export function spanOf(given: { readonly from?: string; readonly to?: string }, now: Date): Span {

@@ -264,6 +264,26 @@ export const MEANINGS: Meanings = {
     ...harmless("repository hostKey accessKey authority everyHours"),
     restore: { ...guarded(WHOLE, "backup.md"), ...guarded("id rebuild", "backup.md") },
   },
+  audit: {
+    ...needsConsent(WHOLE, "the cloud no longer records who changes what", removed),
+    ...needsConsent("keepDays keepMiB", "older records are deleted", lowered),
+  },
+  undelete: {
+    ...needsConsent(WHOLE, "deleted disks can't be brought back", removed),
+    ...needsConsent("keepHours fullPercent", "deleted disks go earlier", lowered),
+  },
+  serverBackups: {
+    ...needsConsent(WHOLE, "servers and volumes get no more backups", removed),
+    ...harmless("repository hostKey accessKey authority readMiB"),
+    policies: {
+      "*": {
+        ...needsConsent(WHOLE, "its servers and volumes get the default policy, or no backups", removed),
+        ...needsConsent("default", "servers and volumes that choose no policy get another one, or no backups", switchedOff),
+        ...harmless("at"),
+        keep: needsConsent("daily weekly monthly yearly", "older backups are deleted tonight", lowered),
+      },
+    },
+  },
   monitoring: {
     ...needsConsent("enabled prometheus", "the cloud sends no more alerts", unlessNone("monitoring.receivers", switchedOff)),
     ...needsConsent("keepDays keepGiB", "Prometheus deletes older metrics", lowered),

@@ -7,7 +7,7 @@ import { ENVIRONMENTS } from "../../release/environment";
 import { others } from "../../secrets/versions";
 import { keyOf } from "../../shared/ceph-client/ceph-client";
 import { operations } from "./operations";
-import { CONTROL_PLANE, RELEASE_TAG, repositoryFiles, RESTIC } from "./repository";
+import { CONTROL_PLANE, RELEASE_TAG, RESTIC, resticFiles } from "./repository";
 
 const FOLDER = "/etc/openstack-ha/backup";
 const TIMERS = timersOf("backup", "backup-check");
@@ -48,7 +48,7 @@ export const backup: Service = {
       content: (target) => ({
         directories: { [FOLDER]: { mode: "0700", purge: true } },
         files: {
-          ...repositoryFiles(target.cloud, FOLDER),
+          ...resticFiles(FOLDER, target.cloud.stack, target.cloud.backup!),
           [RESTIC]: {
             content: `#!/bin/sh\n${MANAGED}\nexec ${FOLDER}/run --retry-lock 10m --cache-dir /var/cache/restic "$@"\n`,
             mode: "0755",
@@ -62,7 +62,7 @@ export const backup: Service = {
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { repository: cloud.backup!.repository }),
         secrets: others(cloud, "backup"),
-        script: ["backup/start.sh", "lib/start-timers.sh"],
+        script: ["backup/repository.sh", "backup/start.sh", "lib/start-timers.sh"],
       }),
     },
   },

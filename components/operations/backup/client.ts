@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import type { Cloud, StackSecrets } from "../../config";
 import { collect } from "../../util/process";
 import { BACKUP_SECONDS } from "./backup";
-import { RELEASE_TAG, repositoryFiles } from "./repository";
+import { RELEASE_TAG, resticFiles } from "./repository";
 import { plainSecret } from "../../secrets";
 import { discard, privateFolder } from "../../util/files";
 
@@ -85,7 +85,7 @@ export class Repository {
     process.on("SIGINT", wait);
     try {
       for (const [file, { content, mode }] of Object.entries(
-        repositoryFiles(cloud, folder, location),
+        resticFiles(folder, cloud.stack, { ...cloud.backup!, repository: location }),
       )) {
         const [, name] = /^\$\{secret:(.*)\}$/.exec(content) ?? [];
         fs.writeFileSync(file, name ? plainSecret(cloud, secrets, name) : content, { mode });

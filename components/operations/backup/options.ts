@@ -1,17 +1,6 @@
 import { z } from "zod";
-import { hostKey, integer, oneLine, pemFile, text } from "../../config/primitives";
+import { hostKey, integer, oneLine, pemFile, repository, text } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
-
-export const repository = text(
-  /^(?:s3:(?:https?:\/{2})?[\w.:-]+\/|sftp:(?:\/{2})?\w[\w.-]*@\w[\w.-]*[:/]|\/)[^\p{Cc}$]+$/u,
-  "is not a repository of restic",
-  "write s3:HOST/BUCKET, sftp:USER@HOST:/FOLDER, or the absolute path of a mounted folder",
-  (value) =>
-    value
-      .replace(/^s3:\/{2}/i, "s3:")
-      .replace(/^\w+:/, (kind) => kind.toLowerCase())
-      .replace(/\/+$/, ""),
-);
 
 const backup = z
   .strictObject({

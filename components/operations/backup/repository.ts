@@ -12,18 +12,29 @@ export const RELEASE_TAG = "openstack-";
 /** restic with the repository's settings, on a controller. */
 export const RESTIC = "/usr/local/sbin/openstack-ha-restic";
 
-/** A folder whose program `run` is restic with the cloud's repository. Controllers have it, and this machine while it needs it. */
-export function repositoryFiles(
-  { backup, stack }: Cloud,
+type Place = Pick<
+  NonNullable<Cloud["backup"]>,
+  "accessKey" | "authority" | "hostKey" | "repository"
+>;
+
+/**
+ * A folder whose program `run` is restic with a repository. Controllers have it, and this machine while it needs it.
+ * @param password Its secret. That of S3's key has this name and `-bucket`.
+ */
+export function resticFiles(
   folder: string,
-  repository = backup!.repository,
+  stack: string,
+  { accessKey, authority, hostKey, repository }: Place,
+  password = "backup",
 ): Files {
-  const { accessKey, authority, hostKey } = backup!;
   const texts = {
     cloud: `${stack}\n`,
-    password: secret("backup"),
+    password: secret(password),
     repository: `${repository}\n`,
-    ...(accessKey && { "access-key": `${accessKey}\n`, "secret-key": secret("backup-bucket") }),
+    ...(accessKey && {
+      "access-key": `${accessKey}\n`,
+      "secret-key": secret(`${password}-bucket`),
+    }),
     ...(authority && { "authority.pem": authority }),
     ...(hostKey && { known_hosts: `backup ${hostKey}\n`, "ssh-key": secret("backup-ssh") }),
   };

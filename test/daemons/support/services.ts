@@ -27,8 +27,9 @@ export const database = (name: string): string =>
 export async function controllerWith(
   release: string,
   services: readonly string[],
+  options: object = {},
 ): Promise<Controller> {
-  const plan = await planOf({ ...development.options, release });
+  const plan = await planOf({ ...development.options, release, ...options });
   const files = filesOn(plan, "ctl1");
   const unit = (name: string) =>
     (files.get(dropInPath(name)) ?? files.get(`/etc/systemd/system/${name}.service`))!.content;

@@ -39,6 +39,7 @@ const of = (...services: readonly string[]): string[] =>
 const PRODUCT = ["cli", "components", "plan", "policy", "scripts"];
 const FAILOVER = ["components/ha", "components/shared", ...of("instance-ha")];
 const HOST_LIFE = ["components/procedures", "components/guards", "components/hosts"];
+const DISKS = ["cli/backups", "components/operations/disks", "scripts/lib/patches/keep_deleted.py"];
 const IMPORT = ["cli/import", "cli/operations/blocks", "scripts/import", "scripts/blocks"];
 
 // prettier-ignore
@@ -73,6 +74,9 @@ const DECLARED = {
 
   encryption: { services: ["barbican"], server: true, memoryGiB: 0.5, covers: of("barbican", "cinder"), shows: "An encrypted volume has no clear text in Ceph, and outlives a power cut" },
   defaults: { services: ["barbican"], memoryGiB: 1, covers: ["components/openstack"], shows: "What a member can do with the defaults: credentials, images, names, limits, a TPM" },
+  audit: { services: ["barbican"], options: { audit: {}, undelete: {} }, memoryGiB: 0.5, covers: ["components/operations/audit-trail", "cli/commands/audit.ts", "scripts/lib/patches/api_audit.py"], shows: "The audit trail names who changed what in each API, without a secret, and outlives a controller" },
+  undelete: { services: ["barbican"], options: { audit: {}, undelete: {} }, memoryGiB: 1, covers: [...DISKS, "components/operations/undelete", "cli/commands/undelete.ts"], shows: "The disk of a deleted server and a deleted encrypted volume come back" },
+  "server-backup": { services: ["barbican"], options: { audit: {}, undelete: {} }, memoryGiB: 1.5, covers: [...DISKS, "components/operations/server-backup", "components/operations/server-hold", "cli/commands/server-backup.ts", "cli/import"], shows: "A server is backed up while it writes, and is restored in place, beside itself and with its project" },
   heat: { services: ["barbican", "heat"], memoryGiB: 0.5, covers: [...of("heat"), "components/core/removal.ts"], shows: "Heat creates a stack, is removed, and comes back with its data" },
   removal: { services: ["barbican", "heat"], server: true, memoryGiB: 6, covers: ["components/openstack", "components/core/removal.ts"], shows: "Five optional services are added under load, are removed, and come back with their data" },
   "roles-optional": { services: ALL, memoryGiB: 0.5, covers: ["components/openstack"], shows: "The same as `roles` for the optional APIs, and no tenant gets a key of Ceph" },
@@ -122,6 +126,7 @@ const CLOUD: Name[] = [...CI, "hosts", "drain", "snapshot", "dashboard", "comman
 export const LISTS: Readonly<Record<string, readonly string[]>> = {
   all: (Object.keys(DECLARED) as Name[]).slice(1, -1),
   amphora: (Object.keys(DECLARED) as Name[]).filter((name) => name.startsWith("amphora-")),
+  backups: ["audit", "undelete", "server-backup"],
   ci: CI,
   cloud: CLOUD,
   compute: ["evacuation"],

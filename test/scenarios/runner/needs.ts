@@ -17,9 +17,18 @@ export const addedHost = (name: AddedHost): Host => ({ name, ...ADDED_HOSTS[name
 
 /** The runner sets these as a scenario declares them, and otherwise as `init` wrote them. A scenario may leave them changed. */
 const MANAGED = [
-  ...["backup", "config", "consent", "content.images", "content.presets", "extensions"],
+  ...["audit", "backup", "config", "consent", "content.images", "content.presets", "extensions"],
   ...["firewall.shareClients", "instanceHa.enabled", "lab.slowMachine", "logs", "monitoring"],
-  ...["octavia.amphora", "services", "site", "time", "tls", "volumeBackups"],
+  ...[
+    "octavia.amphora",
+    "serverBackups",
+    "services",
+    "site",
+    "time",
+    "tls",
+    "undelete",
+    "volumeBackups",
+  ],
 ] as const;
 
 export interface Needs {

@@ -234,6 +234,17 @@ export const five: SnapshotCloud = {
       keepDays: 30,
       keepWeeks: 52,
     },
+    audit: { keepDays: 730, keepMiB: 4096 },
+    undelete: { keepHours: 72, fullPercent: 60 },
+    serverBackups: {
+      repository: "sftp:vault@vault.north.example:/srv/servers",
+      hostKey: HOST_KEY,
+      policies: {
+        nightly: { at: "02:30", default: true },
+        often: { at: ["06:00", "18:00"], keep: { daily: 14, weekly: 8, monthly: 6, yearly: 3 } },
+      },
+      readMiB: 500,
+    },
     monitoring: {
       enabled: true,
       scrapers: ["172.20.70.5"],

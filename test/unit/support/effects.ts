@@ -14,7 +14,7 @@ import { byNetwork } from "../../../components/config/layout";
 
 /** Blocks whose options reach more than the files of services. */
 const OTHER_BLOCKS =
-  "backend backup computeGroups config content hosts lab logs monitoring networks physicalNetworks providerNetworks region secretVersions security services time tls updates vips".split(
+  "audit backend backup computeGroups config content hosts lab logs monitoring networks physicalNetworks providerNetworks region secretVersions security serverBackups services time tls undelete updates vips".split(
     " ",
   );
 

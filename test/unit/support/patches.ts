@@ -18,6 +18,8 @@ export const withAllPatches = (release: string) => ({
   physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
   services: ["barbican", "manila", "octavia"],
   octavia: { amphora: true },
+  audit: {},
+  undelete: {},
   volumeBackends: [
     { name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" },
     { name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" },
@@ -57,7 +59,7 @@ export function patchSections(): string {
   ).join("\n\n");
 }
 
-/** scripts/lib/patched.json, with one line for each patch: the runner's script has little room. */
+/** scripts/lib/patched.json, with one line for each patch. */
 export function expectedSource(): string {
   const rows = PATCHES.map(
     ({ expects, name, onlyDebian }) => `"${name}":${JSON.stringify({ onlyDebian, expects })}`,

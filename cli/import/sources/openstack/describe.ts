@@ -10,6 +10,7 @@ import {
   MARK,
   type Named,
   NETWORK,
+  type Reader,
   serversOf,
   VOLUME,
   volumesOf,
@@ -34,7 +35,7 @@ const QUOTAS = {
 
 /** @param roots They were Nova's disks, and will count as volumes. */
 async function quotasOf(
-  api: OpenStack,
+  api: Reader,
   id: string,
   roots: readonly Draft<Disk>[],
 ): Promise<Draft<Project["quotas"]>> {
@@ -83,13 +84,13 @@ function imageOf(image: ApiImage): Draft<Image> {
 }
 
 interface Cloud {
-  readonly api: OpenStack;
+  readonly api: Reader;
   readonly flavors: Flavors;
   readonly sharing: Sharing;
   readonly stopByNova: boolean;
 }
 
-async function contentsOf(
+export async function contentsOf(
   { api, flavors, sharing, stopByNova }: Cloud,
   id: string,
   notes: string[],

@@ -1,5 +1,4 @@
-import type { OpenStack } from "../../../../components/access/openstack";
-import { type ApiServer, neutron, type Neutron } from "../../api";
+import { type ApiServer, neutron, type Neutron, type Reader } from "../../api";
 import type { Draft, FloatingIp, Port, Project } from "../../plan";
 import { type Notes, type Verdict, verdicts } from "./account";
 import { FLOATING_IP, GATEWAY, GROUP, NETWORK, PORT, ROUTER, RULE, SUBNET } from "./fields";
@@ -19,7 +18,7 @@ export interface Networking {
 const ROUTER_INTERFACE = /^network:(router_interface|ha_router_replicated_interface)/;
 
 export async function networkingOf(
-  api: OpenStack,
+  api: Reader,
   project_id: string,
   sharing: Sharing,
   notes: Notes,

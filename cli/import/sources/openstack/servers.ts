@@ -1,4 +1,4 @@
-import { ApiError, type Json, type OpenStack } from "../../../../components/access/openstack";
+import { ApiError, type Json } from "../../../../components/access/openstack";
 import {
   type ApiServer,
   type ApiVolume,
@@ -7,6 +7,7 @@ import {
   diagnosticsOf,
   getImage,
   ifThere,
+  type Reader,
   rootAttachment,
 } from "../../api";
 import { CLOUDBASE_INIT, type Draft, type Server } from "../../plan";
@@ -21,7 +22,7 @@ import type { Networking } from "./networks";
 /** A server of the old cloud, as the plan has it. */
 
 export interface Surroundings {
-  readonly api: OpenStack;
+  readonly api: Reader;
   readonly flavors: Flavors;
   readonly networking: Networking;
   readonly volumes: readonly ApiVolume[];
@@ -40,7 +41,7 @@ async function unless<T>(statuses: readonly number[], answer: Promise<T>): Promi
 }
 
 /** From 2025.1 on, Nova tells the properties that the image had when the server was created. */
-async function detailsOf(api: OpenStack, id: string): Promise<ApiServer> {
+async function detailsOf(api: Reader, id: string): Promise<ApiServer> {
   const ask = (version?: string): Promise<Json> =>
     api.ask("GET", COMPUTE, `/servers/${id}`, undefined, version);
   return ((await unless([406], ask("2.100"))) ?? (await ask())).server as ApiServer;
@@ -63,7 +64,7 @@ function propertiesOf({ attachments, image, server, volumes }: Storage): {
 
 /** Only the hypervisor knows their order. Nova's addresses have it too, but grouped by network. */
 async function cardsOf(
-  api: OpenStack,
+  api: Reader,
   { addresses, id, status }: ApiServer,
 ): Promise<{ macs: string[]; isInOrder: boolean }> {
   const running =
@@ -109,7 +110,7 @@ async function shutdownOf(
 }
 
 async function publicKeyOf(
-  api: OpenStack,
+  api: Reader,
   { key_name: key, user_id }: ApiServer,
   found: Verdict[],
 ): Promise<string | undefined> {

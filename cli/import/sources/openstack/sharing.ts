@@ -1,5 +1,4 @@
-import type { OpenStack } from "../../../../components/access/openstack";
-import { type Named, neutron, type Neutron } from "../../api";
+import { type Named, neutron, type Neutron, type Reader } from "../../api";
 import type { Draft, Project } from "../../plan";
 
 /** The networks of the whole cloud, and who may use them. A network's own `shared` says only whether the caller may. */
@@ -27,7 +26,7 @@ export class Sharing {
   ) {}
 
   /** @param projects By id. */
-  static async of(api: OpenStack, projects: ReadonlyMap<string, Other>): Promise<Sharing> {
+  static async of(api: Reader, projects: ReadonlyMap<string, Other>): Promise<Sharing> {
     const rules = await neutron(api, "rbac-policies", { action: "access_as_shared" });
     return new Sharing(await neutron(api, "networks"), rules, projects);
   }
