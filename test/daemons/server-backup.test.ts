@@ -115,6 +115,13 @@ test.serial("in place, all disks get their backup, or none does", (t) => {
   t.deepEqual(restored(newest()), before);
 });
 
+/** As systemd does, and an image's first process doesn't. restic would take a dead process that is still listed for the owner of its lock. */
+const REAPING = `import contextlib, ctypes, os, subprocess, sys
+ctypes.CDLL(None).prctl(36, 1)
+print(subprocess.run(sys.argv[1:]).returncode)
+with contextlib.suppress(ChildProcessError):
+    while os.wait(): pass`;
+
 for (const [step, words, seconds] of [
   ["after its snapshots", "backup", 0],
   ["while restic reads", "backup", 1.5],
@@ -130,7 +137,7 @@ for (const [step, words, seconds] of [
 exec ${RESTIC} "$@"`,
     );
     disks.configure('.restic = "/tmp/killing" | .read_mib = 1');
-    t.like(disks.image.run(`${PROGRAM} now; exit`, "[]"), { status: 137 });
+    t.like(disks.image.run(`python3 -c '${REAPING}' ${PROGRAM} now`, "[]"), { output: "-9\n" });
     disks.configure(`.restic = "${RESTIC}" | .read_mib = 200`);
     await until("no restic", () => disks.image.run("pgrep -x -r R,S,D restic").status === 1);
     t.notRegex(disks.image.must("cat /proc/mounts"), /fuse/);
