@@ -120,7 +120,7 @@ async function create(
   ) {
     const catalogues = new Map<string, Catalogue>();
     for (const backup of new Set(choices.map((each) => each.backup)))
-      catalogues.set(backup, await program.ask("show", backup));
+      catalogues.set(backup, await program.ask(["show", backup]));
     writePlan(
       file,
       await planOf(target.admin, { beside: place === "beside", catalogues, choices, isWhole }),

@@ -104,10 +104,8 @@ export async function run(stack: Stack, options: Options, resource?: string): Pr
   const cloud = stack.cloud();
   announce(cloud);
   if (!cloud.audit) throw new Error("the cloud has no audit trail. Fix: see docs/audit.md");
-  const lines: string[] = [];
   const wish = { from, limit: limit + 1, project, resource: resource?.trim(), to, user };
-  await new ControllerProgram(cloud, AUDIT).run(["find"], wish, (line) => lines.push(line));
-  const found = JSON.parse(lines.at(-1)!) as Change[];
+  const found = await new ControllerProgram(cloud, AUDIT).ask<Change[]>(["find"], wish);
   const changes = found.length > limit ? found.slice(1) : found;
   if (json) console.log(JSON.stringify(changes, null, 1));
   else

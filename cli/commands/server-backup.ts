@@ -50,7 +50,7 @@ const iso = (seconds: number | null): string | null =>
   seconds ? new Date(1000 * seconds).toISOString() : null;
 
 async function status(program: ControllerProgram, { json }: Options): Promise<number> {
-  const { error = null, items = {}, running = null } = await program.ask<Notes>("status");
+  const { error = null, items = {}, running = null } = await program.ask<Notes>(["status"]);
   const all = Object.entries(items)
     .map(([id, { error, good, kind, name, overdue, policy, project, remark, unprotected }]) => ({
       ...{ id, kind, name, project, policy, lastBackup: iso(good), overdue },
@@ -83,7 +83,7 @@ async function list(
   { json, project }: Options,
   names: readonly string[],
 ): Promise<void> {
-  const all = versions(await program.ask<Backup[]>("index")).filter(inProject(project));
+  const all = versions(await program.ask<Backup[]>(["index"])).filter(inProject(project));
   const found =
     names.length > 0
       ? all.filter((each) => names.some((name) => named(each, name).length > 0))
@@ -127,7 +127,7 @@ async function bringBack(
     );
   const given = options.at?.trim().toLowerCase();
   const at = given === undefined || /^[\da-f]{8,64}$/.test(given) ? given : moment("--at", given);
-  const choices = choose(await program.ask<Backup[]>("index"), { at, names, project });
+  const choices = choose(await program.ask<Backup[]>(["index"]), { at, names, project });
   await restore({ admin: await OpenStack.admin(stack.outputs()), say }, program, {
     choices,
     place: abandon ? "abandon" : inPlace ? "in-place" : beside ? "beside" : undefined,

@@ -34,7 +34,7 @@ export async function run(
     (await admin.get<Named[]>(IDENTITY, "/projects", "projects")).map(({ id, name }) => [id, name]),
   );
   const nameOf = (disk: Deleted): string => projects.get(disk.project) ?? disk.project;
-  const all = (await program.ask<Deleted[]>("list")).filter(
+  const all = (await program.ask<Deleted[]>(["list"])).filter(
     (each) => project === undefined || [each.project, nameOf(each)].includes(project),
   );
   if (names.length > 0) {

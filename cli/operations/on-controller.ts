@@ -46,9 +46,9 @@ export class ControllerProgram {
   }
 
   /** What it prints as JSON. */
-  async ask<T>(...words: readonly string[]): Promise<T> {
+  async ask<T>(words: readonly string[], input?: unknown): Promise<T> {
     const lines: string[] = [];
-    await this.run(words, undefined, (line) => lines.push(line));
+    await this.run(words, input, (line) => lines.push(line));
     return JSON.parse(lines.at(-1)!) as T;
   }
 }
