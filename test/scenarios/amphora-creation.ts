@@ -26,7 +26,7 @@ test.serial("a controller dies while it creates a load balancer: nothing is stuc
   t.is(await settled(id), "ERROR");
   t.log(`in ERROR after ${seconds(Date.now() - began)} s`);
   const left = (await amphoraeOf(id)).map(({ compute_id }) => `'${compute_id}'`).join();
-  await remove(id);
+  await remove(me, id);
   await until(
     "none of its servers",
     async () =>

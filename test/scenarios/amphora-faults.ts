@@ -9,13 +9,11 @@ import {
   balancer,
   BUILD_SECONDS,
   eligibleOf,
-  remove,
   settled,
   stateOf,
   underRequests,
 } from "./support/amphora";
 import { onControllers, site, sql, until, untilRecovered } from "./support/lab";
-import { servers } from "./support/tenant";
 
 // A pair of amphorae outlives a pause of its network, and a power cut.
 
@@ -44,7 +42,7 @@ test.serial(
     const [web, api] = [await balancer(), await site.admin()];
     const active = await activeOf(web.id);
     const standby = (await amphoraeOf(web.id)).find(({ id }) => id !== active.id)!;
-    for (const each of await servers())
+    for (const each of web.servers)
       if ((await hostOf(api, each)) === active.host) await moveTo(site, each, standby.host);
     let [cut, end] = [0, 0];
     const samples = await underRequests(web, async () => {
@@ -77,7 +75,3 @@ test.serial(
     );
   },
 );
-
-test.serial("its owner deletes it", async (t) => {
-  await t.notThrowsAsync(remove((await balancer()).id));
-});

@@ -19,7 +19,7 @@ test.serial("without the option, its daemons, port, image and flavor are gone", 
   const { id } = await (
     await member()
   ).openstack("loadbalancer create --wait --vip-subnet-id my-subnet");
-  await remove(id);
+  await remove(await member(), id);
 });
 
 test.serial("with the option again, users can choose its flavor", async (t) => {

@@ -5,6 +5,7 @@ import {
   answers,
   balancer,
   eligibleOf,
+  owner,
   remove,
   underRequests,
 } from "./support/amphora";
@@ -37,5 +38,5 @@ test.serial("a new image and a new key reach both amphorae, as the report says",
 });
 
 test.serial("its owner deletes it", async (t) => {
-  await t.notThrowsAsync(remove((await balancer()).id));
+  await t.notThrowsAsync(remove(await owner(), (await balancer()).id));
 });

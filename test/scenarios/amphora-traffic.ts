@@ -1,10 +1,9 @@
 import test from "ava";
 import type { Json, Thing } from "../../components/access/openstack";
 import { sleep } from "../support/lab";
-import { amphoraeOf, answers, balancer, remove, serve, stopServing } from "./support/amphora";
+import { amphoraeOf, answers, balancer, owner, serve, stopServing } from "./support/amphora";
 import { balancerForm } from "./support/browser";
 import { CONTROLLERS, onControllers, site, until } from "./support/lab";
-import { member, servers } from "./support/tenant";
 
 // A member's load balancer ends TLS, routes by path, and watches its members.
 
@@ -24,12 +23,13 @@ test.serial("it ends TLS with a key from Barbican, and sends /api to another poo
   const refusals = "grep -c GroupAffinityViolation /var/log/nova/nova-compute.log || :";
   t.deepEqual([...new Set(await onControllers(refusals))], ["0"]);
   const pinged = async (): Promise<unknown> =>
-    (await (await member()).openstack("loadbalancer member show api b")).operating_status;
+    (await (await owner()).openstack("loadbalancer member show api b")).operating_status;
   await until("the pinged member", async () => (await pinged()) === "ONLINE", 240);
 });
 
 test.serial("its health monitor drops a dead member, and takes it back", async (t) => {
-  const [web, [a], me] = [await balancer(), await servers(), await member()];
+  const [web, me] = [await balancer(), await owner()];
+  const [a] = web.servers;
   const is = (state: string): Promise<boolean> =>
     until(
       `the member ${state}`,
@@ -105,8 +105,4 @@ test.serial("an amphora reaches the heartbeat's port of a controller, and no oth
     await secure(each, { port_security_enabled: false, security_groups: [] });
   await sleep(5000);
   await probe();
-});
-
-test.serial("its owner deletes it", async (t) => {
-  await t.notThrowsAsync(remove((await balancer()).id));
 });

@@ -30,6 +30,10 @@ export class Member {
       "identity",
       `/projects/${project.id}/users/${user.id}/roles/${role!.id}`,
     );
+    return Member.logIn(site, name, password);
+  }
+
+  static async logIn(site: Site, name: string, password: string): Promise<Member> {
     const { authUrl } = site.lab.outputs;
     return new Member(
       site,

@@ -88,10 +88,10 @@ const DECLARED = {
   unfinished: { services: ["heat", "manila", "octavia"], memoryGiB: 0.5, covers: of("unfinished"), shows: "Requests that were lost end in errors" },
   images: { services: ["manila"], options: { "firewall.shareClients": ["10.82.3.128/25"] }, memoryGiB: 2, covers: of("images.ts", "scs.ts", "manila-share", "neutron", "nova-compute"), shows: "Given images, and Debian's server with a share, a trunk and a migration" },
 
-  "amphora-traffic": { ...AMPHORAE, memoryGiB: 3.5, shows: "A load balancer ends TLS, routes by path and drops a dead member. An amphora reaches only the heartbeat's port" },
-  "amphora-faults": { ...AMPHORAE, memoryGiB: 3.5, shows: "A pair outlives a pause of its network, and the power cut of the active amphora's host" },
+  "amphora-traffic": { ...AMPHORAE, balancer: true, memoryGiB: 3.5, shows: "A load balancer ends TLS, routes by path and drops a dead member. An amphora reaches only the heartbeat's port" },
+  "amphora-faults": { ...AMPHORAE, balancer: true, memoryGiB: 3.5, shows: "A pair outlives a pause of its network, and the power cut of the active amphora's host" },
+  "amphora-rotation": { ...AMPHORAE, balancer: true, memoryGiB: 4.5, shows: "`up` gives a pair a new image and a new key for heartbeats" },
   "amphora-creation": { ...AMPHORAE, memoryGiB: 2.5, shows: "A load balancer whose controller dies during its creation can be deleted" },
-  "amphora-rotation": { ...AMPHORAE, memoryGiB: 4.5, shows: "`up` gives a pair a new image and a new key for heartbeats" },
   "amphora-program": { ...AMPHORAE, memoryGiB: 4, covers: [...AMPHORAE.covers, "examples/load-balancer.ts"], shows: "The example of a load balancer, as a site's program" },
   "amphora-option": { ...AMPHORAE, memoryGiB: 1, shows: "Amphorae are switched off, and on again" },
 

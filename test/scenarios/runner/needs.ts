@@ -43,6 +43,8 @@ export interface Needs {
   readonly backups?: true;
   /** The server `kept` runs, and has a note on its only volume. */
   readonly server?: true;
+  /** It can use the load balancer that the last scenario has left. A pair of emulated amphorae boots for many minutes. */
+  readonly balancer?: true;
   /** What it takes besides those hosts: its servers, a browser, and the services or hosts that it adds itself. Estimated. */
   readonly memoryGiB: number;
 }

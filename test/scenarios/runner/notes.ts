@@ -11,6 +11,8 @@ export function notesOf(project: string) {
     commit: at("commit"),
     /** It exists while the hosts have what the stack file says: after a scenario that passed, or an `up` of the runner. */
     settled: at("settled"),
+    /** The load balancer with amphorae that a scenario has left for the next. */
+    balancer: at("balancer.json"),
     /** It exists once a scenario has spent the lab. */
     spent: at("spent"),
     /** It exists once `first-up` has passed. */

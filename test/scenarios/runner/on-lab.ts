@@ -38,7 +38,8 @@ async function prepare(needs: Needs, wasHealthy: boolean): Promise<void> {
 
   // Nova changes the zone only of a host without servers.
   const zones = [options(), wanted].map((each) => hostsIn(each)[2]!.availabilityZone);
-  await removeServers(zones[0] === zones[1] && isSettled);
+  if (!(needs.balancer && isSettled && fs.existsSync(notes.balancer)))
+    await removeServers(zones[0] === zones[1] && isSettled);
   if (wanted.tls && !fs.existsSync(CERTIFICATE))
     await printed(`certificate self-sign ${CERTIFICATE}`);
   for (const step of steps) await apply(changesTo(step));
@@ -61,6 +62,7 @@ function changesTo(wanted: Options): Options {
 /** Those of earlier scenarios would take memory, and move with every drain. A boot of `kept` takes minutes, so it may stay. */
 async function removeServers(sparesKept: boolean): Promise<void> {
   const api = await site.admin();
+  fs.rmSync(notes.balancer, { force: true });
   // Octavia would build its amphorae again.
   if (api.offers("load-balancer")) {
     const all = "/v2/lbaas/loadbalancers";

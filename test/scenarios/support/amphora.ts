@@ -1,33 +1,39 @@
+import * as fs from "node:fs";
 import * as https from "node:https";
-import type { Guest } from "../../../components/access/guests";
+import { type Guest, Guests, keyFolder } from "../../../components/access/guests";
 import { eventually, type Json, type Thing } from "../../../components/access/openstack";
+import { ROOT } from "../../../components/util/paths";
 import { addressesOf } from "../../sites/support/site";
 import { type Sample, sleep } from "../../support/lab";
+import { Member } from "../../support/member";
+import { notesOf } from "../runner/notes";
 import { site, sql, until } from "./lab";
-import { inServer, member, servers, shared } from "./tenant";
+import { shared } from "./tenant";
 
-/** A member's load balancer that ends TLS, made by the commands of docs/load-balancers.md. */
+/** A member's load balancer that ends TLS. It stays for the next scenario. */
 
 /** Emulated amphorae on two busy cores. */
 export const BUILD_SECONDS = 2400;
 const BALANCERS = "/v2/lbaas/loadbalancers";
+const NOTE = notesOf(ROOT).balancer;
 
 export async function stateOf(id: string): Promise<string> {
-  const { api } = await member();
+  const api = await site.admin();
   const found = await api.get<Json>("load-balancer", `${BALANCERS}/${id}`, "loadbalancer");
   return String(found.provisioning_status);
 }
 
 /** Its state when it is no longer pending. */
-export async function settled(id: string): Promise<string> {
-  // A new token outlasts the wait.
-  await (await member()).logInAgain();
+export function settled(id: string): Promise<string> {
   const atRest = async (): Promise<string | undefined> => {
     const state = await stateOf(id);
     return state.startsWith("PENDING") ? undefined : state;
   };
   return eventually(`the load balancer ${id} at rest`, BUILD_SECONDS, atRest, 5000);
 }
+
+const inServer = async ({ floating }: Guest, command: string): Promise<string> =>
+  new Guests(await site.admin(), "my", keyFolder(site.stack)).ssh(floating, command, 120);
 
 /** Each page has the server's name. */
 export const serve = (server: Guest): Promise<string> =>
@@ -46,10 +52,42 @@ export interface Balancer {
   readonly certificate: string;
 }
 
-export const balancer = shared(async (): Promise<Balancer> => {
-  const [both, me] = [await servers(), await member()];
-  await me.logInAgain();
-  for (const each of both) await serve(each);
+interface Kept extends Balancer {
+  readonly login: readonly [name: string, password: string];
+  readonly servers: readonly [Guest, Guest];
+}
+
+/** In one request, because each change takes emulated amphorae minutes. The scenario amphora-program makes one change after the other. */
+function request(subnet: string, secret: string, addresses: Record<"a" | "b", string>): Json {
+  const pool = (name: string, members: readonly ("a" | "b")[], healthmonitor: Json): Json => ({
+    ...{ name, healthmonitor, protocol: "HTTP", lb_algorithm: "ROUND_ROBIN" },
+    members: members.map((each) => ({ name: each, address: addresses[each], protocol_port: 80 })),
+  });
+  const byPath = {
+    ...{ action: "REDIRECT_TO_POOL", redirect_pool: { name: "api" } },
+    rules: [{ type: "PATH", compare_type: "STARTS_WITH", value: "/api" }],
+  };
+  const listener = {
+    ...{ protocol: "TERMINATED_HTTPS", protocol_port: 443, default_tls_container_ref: secret },
+    ...{ default_pool: { name: "pages" }, l7policies: [byPath] },
+  };
+  const http = { type: "HTTP", delay: 5, timeout: 5, max_retries: 2, max_retries_down: 2 };
+  const ping = { type: "PING", delay: 30, timeout: 20, max_retries: 1 };
+  return {
+    ...{ name: "web", provider: "amphora", vip_subnet_id: subnet, listeners: [listener] },
+    pools: [pool("pages", ["a", "b"], http), pool("api", ["b"], ping)],
+  };
+}
+
+async function create(): Promise<Kept> {
+  const me = await Member.create(site);
+  const guests = new Guests(me.api, "my", keyFolder(site.stack));
+  await guests.prepare();
+  const servers = await Promise.all([guests.boot("a"), guests.boot("b")]);
+  for (const each of servers) {
+    await guests.reached(each);
+    await serve(each);
+  }
   const [certificate, secret] = (
     await me.shell(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt 2>/dev/null
 openssl pkcs12 -export -inkey web.key -in web.crt -passout pass: | base64 -w 0 >web.base64
@@ -57,36 +95,36 @@ cat web.crt
 openstack secret store --name web --file web.base64 --payload-content-type application/octet-stream --payload-content-encoding base64 -f value -c 'Secret href'
 openstack security group rule create --protocol tcp --dst-port 80 --remote-ip 192.168.99.0/24 my-group >/dev/null`)
   ).split(/(?<=END CERTIFICATE-----\n)/);
-  const { id, vip_port_id: port } = await me.openstack(
-    "loadbalancer create --name web --provider amphora --vip-subnet-id my-subnet",
+  const [[a], [b]] = [
+    await addressesOf(me.api, servers[0].id),
+    await addressesOf(me.api, servers[1].id),
+  ];
+  const [subnet] = await me.api.get<Thing[]>("network", "/v2.0/subnets?name=my-subnet", "subnets");
+  const { id, vip_port_id: port } = await me.api.post<Json & Thing>(
+    "load-balancer",
+    BALANCERS,
+    "loadbalancer",
+    { loadbalancer: request(subnet!.id, secret!, { a: a!, b: b! }) },
   );
-  const create = async (command: string): Promise<void> => {
-    const state = await settled(id);
-    if (state !== "ACTIVE") throw new Error(`expected ACTIVE before ${command}, got ${state}`);
-    await me.openstack(`loadbalancer ${command}`);
-  };
-  const [a, b] = await Promise.all(
-    both.map(async (each) => (await addressesOf(me.api, each.id))[0]!),
-  );
-  for (const command of [
-    `listener create --name web --protocol TERMINATED_HTTPS --protocol-port 443 --default-tls-container-ref ${secret!} web`,
-    "pool create --name pages --protocol HTTP --lb-algorithm ROUND_ROBIN --listener web",
-    `member create --name a --address ${a!} --protocol-port 80 pages`,
-    `member create --name b --address ${b!} --protocol-port 80 pages`,
-    "healthmonitor create --type HTTP --delay 5 --timeout 5 --max-retries 2 --max-retries-down 2 pages",
-    "pool create --name api --protocol HTTP --lb-algorithm ROUND_ROBIN --loadbalancer web",
-    `member create --name b --address ${b!} --protocol-port 80 api`,
-    "healthmonitor create --type PING --delay 30 --timeout 20 --max-retries 1 api",
-    "l7policy create --name api --action REDIRECT_TO_POOL --redirect-pool api web",
-    "l7rule create --type PATH --compare-type STARTS_WITH --value /api api",
-  ])
-    await create(command);
-  await settled(id);
+  const state = await settled(id);
+  if (state !== "ACTIVE") throw new Error(`expected an ACTIVE load balancer, got ${state}`);
   const floating = await me.openstack(`floating ip create --port ${String(port)} external`);
-  const made = { id, address: String(floating.floating_ip_address), certificate: certificate! };
-  await until("an answer by HTTPS", async () => (await ask(made, "/", 10)).ok, 300);
-  return made;
+  const address = String(floating.floating_ip_address);
+  return { id, address, certificate: certificate!, login: [me.name, me.password], servers };
+}
+
+export const balancer = shared(async (): Promise<Kept> => {
+  if (!fs.existsSync(NOTE)) fs.writeFileSync(NOTE, JSON.stringify(await create()));
+  const web = JSON.parse(fs.readFileSync(NOTE, "utf8")) as Kept;
+  await until(
+    "both members by HTTPS",
+    async () => (await answers(web, "/")).join() === "my-a,my-b",
+    300,
+  );
+  return web;
 });
+
+export const owner = async (): Promise<Member> => Member.logIn(site, ...(await balancer()).login);
 
 /** Without an agent, on a new connection. It has to show the member's certificate. `detail` is the page. */
 export function ask(
@@ -183,9 +221,10 @@ export async function eligibleOf(id: string): Promise<Amphora[]> {
 }
 
 /** With all its parts. */
-export async function remove(id: string): Promise<void> {
+export async function remove(by: Member, id: string): Promise<void> {
+  fs.rmSync(NOTE, { force: true });
   await settled(id);
-  const { api } = await member();
-  await api.remove("load-balancer", `${BALANCERS}/${id}?cascade=true`);
+  await by.logInAgain();
+  await by.api.remove("load-balancer", `${BALANCERS}/${id}?cascade=true`);
   await until("no amphorae", async () => (await amphoraeOf(id)).length === 0, 600);
 }
