@@ -8,7 +8,7 @@ withoutTraces();
 const cloud = new OpenStackCloud("cloud");
 const options = { provider: cloud.provider };
 // Amphorae take minutes, and Octavia makes one change of a load balancer at a time.
-const patient = { ...options, customTimeouts: { create: "40m", delete: "20m" } };
+const patient = { ...options, customTimeouts: { create: "2h", delete: "20m" } };
 
 const cidr = "192.168.20.0/24";
 const network = new networking.Network("web", {}, options);

@@ -170,6 +170,22 @@ test("the second net lets pass what holds nothing, or goes by a procedure or wit
   t.deepEqual(net(lab, gone("content-project-demo", "content-network-external"), off), []);
 });
 
+test("the image of a service may be replaced or deleted, but not one that the site has given", (t) => {
+  const built = lab.state.resources.find(({ urn }) => nameOf(urn) === "content-image-test")!;
+  const refusals = (name: string, planned: Options | undefined): string[] => {
+    const image = { ...built, urn: built.urn.replace("content-image-test", name) };
+    return dataRefusals(
+      lab.cloud(lab.options),
+      [{ ...image, inputs: { name: "amphora-1", localFilePath: "1/disk.raw" } }],
+      new Map(planned && [[plannedKey(image.type, name), planned]]),
+    );
+  };
+  for (const planned of [undefined, { name: "amphora-2", localFilePath: "2/disk.raw" }]) {
+    t.deepEqual(refusals("amphora-image", planned), []);
+    t.regex(refusals("content-image-amphora-1", planned).join(), /which holds data/);
+  }
+});
+
 /** What users would miss, written down without the guards' table. */
 function belongings({
   backend,

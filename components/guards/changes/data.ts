@@ -15,7 +15,7 @@ export const plannedKey = (type: string, name: string): string => `${type}::${na
 const WITHOUT_DATA =
   /^pulumi:providers:|:(?:CloudInitDisk|Domain|EndpointV3|Flavor|QuotaSetV2|QuotaV2|QuoteSetV3|RoleAssignment|ServiceV3|User)$|^libvirt:index\/network:/;
 
-/** The images that `up` builds. */
+/** The public images that `up` builds. It builds those of services too. */
 const BUILT = /^(?:test(?:-kernel|-ramdisk)?|debian-13)$/;
 
 /** Inputs that change in place, or that Pulumi ignores. A change of any other counts as a replacement. */
@@ -32,10 +32,11 @@ export const IN_PLACE: Readonly<Record<string, readonly string[]>> = {
   "openstack:networking/subnetPool:SubnetPool": ["prefixes"],
 };
 
-function holdsData({ custom, inputs = {}, retainOnDelete, type }: ResourceState): boolean {
+function holdsData({ custom, inputs = {}, retainOnDelete, type, urn }: ResourceState): boolean {
   if (!custom || retainOnDelete || WITHOUT_DATA.test(type)) return false;
   if (type.startsWith("command:")) return inputs.delete !== undefined;
-  return !(type.endsWith(":Image") && BUILT.test(String(inputs.name)));
+  if (!type.endsWith(":Image")) return true;
+  return nameOf(urn).startsWith("content-image-") && !BUILT.test(String(inputs.name));
 }
 
 export function dataRefusals(
