@@ -49,7 +49,7 @@ test.serial(
       await sleep(10_000);
       cut = Date.now();
       await printed(`lab power off ${active.host}`);
-      await sleep(45_000);
+      await sleep(45_000 * site.lab.cloud.timeFactor);
       end = Date.now();
     });
     t.log(`no answer for ${seconds(longestGap(samples, cut, end))} s`);

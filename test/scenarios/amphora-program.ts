@@ -8,7 +8,7 @@ import { replaceProgram, up } from "./support/program";
 // examples/load-balancer.ts, as the site's program.
 
 const CERTIFICATE =
-  "req -x509 -newkey rsa:2048 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt";
+  "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt";
 
 test.serial("the example's load balancer ends TLS, and sends /api to one server", async (t) => {
   const example = fs.readFileSync("node_modules/openstack-ha/examples/load-balancer.ts", "utf8");

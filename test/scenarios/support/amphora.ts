@@ -72,7 +72,8 @@ function request(subnet: string, secret: string, addresses: Record<"a" | "b", st
     ...{ default_pool: { name: "pages" }, l7policies: [byPath] },
   };
   const http = { type: "HTTP", delay: 5, timeout: 5, max_retries: 2, max_retries_down: 2 };
-  const ping = { type: "PING", delay: 30, timeout: 20, max_retries: 1 };
+  // Each starts a shell, which takes seconds there.
+  const ping = { type: "PING", delay: 120, timeout: 60, max_retries: 1 };
   return {
     ...{ name: "web", provider: "amphora", vip_subnet_id: subnet, listeners: [listener] },
     pools: [pool("pages", ["a", "b"], http), pool("api", ["b"], ping)],
@@ -88,8 +89,9 @@ async function create(): Promise<Kept> {
     await guests.reached(each);
     await serve(each);
   }
+  // On a busy machine, the first signature with RSA takes an emulated amphora seconds, and HAProxy's watchdog kills it.
   const [certificate, secret] = (
-    await me.shell(`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt 2>/dev/null
+    await me.shell(`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=www.example.org -addext subjectAltName=DNS:www.example.org -keyout web.key -out web.crt 2>/dev/null
 openssl pkcs12 -export -inkey web.key -in web.crt -passout pass: | base64 -w 0 >web.base64
 cat web.crt
 openstack secret store --name web --file web.base64 --payload-content-type application/octet-stream --payload-content-encoding base64 -f value -c 'Secret href'
@@ -169,8 +171,11 @@ export async function underRequests(at: Balancer, work: () => Promise<void>): Pr
   const [agent, ended] = [new https.Agent({ keepAlive: true }), new AbortController()];
   const send = async (): Promise<Sample[]> => {
     const samples: Sample[] = [];
-    while (!ended.signal.aborted)
-      samples.push((await Promise.all([ask(at, "/", 2, agent), sleep(250)]))[0]);
+    while (!ended.signal.aborted) {
+      // A new connection gets longer, or each would be given up during its handshake.
+      const seconds = samples.at(-1)?.ok ? 2 : 20;
+      samples.push((await Promise.all([ask(at, "/", seconds, agent), sleep(250)]))[0]);
+    }
     agent.destroy();
     return samples;
   };
