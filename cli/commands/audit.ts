@@ -103,7 +103,8 @@ export async function run(stack: Stack, options: Options, resource?: string): Pr
     throw new Error(`--from: expected a time before ${to}, got ${from}. Fix: swap --from and --to`);
   const cloud = stack.cloud();
   announce(cloud);
-  if (!cloud.audit) throw new Error("the cloud has no audit trail. Fix: see docs/audit.md");
+  if (!cloud.audit.enabled)
+    throw new Error("the cloud has no audit trail. Fix: remove audit.enabled, and run ./cloud up");
   const wish = { from, limit: limit + 1, project, resource: resource?.trim(), to, user };
   const found = await new ControllerProgram(cloud, AUDIT).ask<Change[]>(["find"], wish);
   const changes = found.length > limit ? found.slice(1) : found;

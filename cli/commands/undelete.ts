@@ -25,7 +25,9 @@ export async function run(
   const cloud = stack.cloud();
   announce(cloud);
   if (!keepsDeleted(cloud))
-    throw new Error("the cloud keeps no deleted disks. Fix: see docs/undelete.md");
+    throw new Error(
+      "the cloud keeps no deleted disks. Fix: that needs Ceph, and undelete.keepHours above 0",
+    );
   const [admin, program] = [
     await OpenStack.admin(stack.outputs()),
     new ControllerProgram(cloud, UNDELETE),

@@ -6,7 +6,7 @@ import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
-/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups`, `undelete` and `updates`. */
+/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups` and `updates`. */
 export function checkOperations(candidate: Candidate, report: Report, warn: Report): void {
   const { backup, logs, serverBackups } = candidate.settings;
   for (const [name, block] of Object.entries({ backup, logs, serverBackups }))
@@ -45,17 +45,16 @@ function checkRepositories(
 }
 
 /** Backups need it too: their snapshots would keep Nova and Cinder from removing a disk. */
-export const keepsDeleted = ({
-  serverBackups,
-  undelete,
-}: Pick<Cloud, "serverBackups" | "undelete">): boolean => (serverBackups ?? undelete) !== undefined;
+export const keepsDeleted = (cloud: Cloud): boolean =>
+  cloud.ceph.enabled &&
+  hasCompute(cloud.hosts) &&
+  (cloud.undelete.keepHours > 0 || cloud.serverBackups !== undefined);
 
 function checkServerBackups({ settings, shape }: Candidate, report: Report): void {
-  const { ceph, serverBackups, undelete } = settings;
-  for (const [name, block] of Object.entries({ serverBackups, undelete }))
-    if (block && ceph && shape && !(ceph.enabled && hasCompute(shape.hosts)))
-      report(name, "the cloud has no servers (VMs) with disks in Ceph", "remove it");
+  const { ceph, serverBackups } = settings;
   if (!serverBackups) return;
+  if (ceph && shape && !(ceph.enabled && hasCompute(shape.hosts)))
+    report("serverBackups", "the cloud has no servers (VMs) with disks in Ceph", "remove it");
   const policies = Object.entries(serverBackups.policies);
   if (policies.length === 0)
     report(

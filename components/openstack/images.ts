@@ -17,6 +17,9 @@ import { scsProperties } from "./scs";
 
 /** The public images of `content`. All disks are raw, because Ceph clones no others. */
 
+/** Its servers get the agent's channel, so a backup can freeze their file systems. */
+const WITH_AGENT = { hw_qemu_guest_agent: "yes" };
+
 /** How an image's file comes to this machine. */
 interface Recipe {
   readonly name: string;
@@ -26,6 +29,8 @@ interface Recipe {
   readonly folder: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly limit: string;
+  /** A cloud keeps the data that it has: its servers couldn't be rebuilt from a new image. */
+  readonly isBuiltIn?: true;
   /** @param built The day on which the script ran. */
   readonly args: (built: pulumi.Output<string>) => Partial<openstack.images.ImageArgs>;
 }
@@ -39,6 +44,9 @@ export function images(
   const upload = ({ args, environment, limit, name, ...recipe }: Recipe): pulumi.CustomResource => {
     // The same on every machine that makes a plan; a link to the cache on the one that builds it.
     const folder = `.cloud/${cloud.stack}/${recipe.folder}`;
+    const resource = inDatabases(cloud, `content-image-${name}`);
+    const kept = (...ignoreChanges: string[]): pulumi.CustomResourceOptions =>
+      recipe.isBuiltIn && journal.has(resource) ? { ignoreChanges } : {};
     const file = new command.local.Command(
       recipe.resource,
       {
@@ -46,10 +54,14 @@ export function images(
         environment,
         addPreviousOutputInEnv: false,
       },
-      { parent, customTimeouts: { create: limit, update: limit } },
+      {
+        parent,
+        customTimeouts: { create: limit, update: limit },
+        ...kept("create", "environment"),
+      },
     );
     return new openstack.images.Image(
-      inDatabases(cloud, `content-image-${name}`),
+      resource,
       {
         name,
         containerFormat: "bare",
@@ -63,6 +75,7 @@ export function images(
         ...options,
         dependsOn: [file, ...(options.dependsOn as pulumi.Resource[])],
         deleteBeforeReplace: true,
+        ...kept("localFilePath"),
       },
     );
   };
@@ -84,7 +97,8 @@ function testImage(): Recipe {
     folder: `guest-${key}`,
     environment: { GUEST_SPEC: spec, GUEST_KEY: key },
     limit: "20m",
-    args: () => ({}),
+    isBuiltIn: true,
+    args: () => ({ properties: WITH_AGENT }),
   };
 }
 
@@ -98,6 +112,7 @@ function debianImage(content: Cloud["content"]): Recipe {
     "libpam-systemd",
     "nano",
     "procps",
+    "qemu-guest-agent",
     "systemd-timesyncd",
   ];
   const spec = sortedJson({ suite: SUITE, packages, use: "server" });
@@ -108,12 +123,14 @@ function debianImage(content: Cloud["content"]): Recipe {
     folder: `debian-${keyOf("vm/root", spec)}`,
     environment: { VM_SPEC: spec },
     limit: "40m",
+    isBuiltIn: true,
     args: (built) => ({
       ...DEBIAN_NEEDS,
       properties: {
         ...scsProperties(content, DEBIAN_IMAGE),
         // A preview can't know it.
         ...(content.presets.includes("scs") && { image_build_date: built }),
+        ...WITH_AGENT,
         image_original_user: "debian",
         os_distro: "debian",
         os_version: "13",

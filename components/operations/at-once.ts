@@ -7,6 +7,7 @@ export function restartedAtOnce(
   unit: string,
   paths: readonly string[],
   files: (target: Target) => ServiceFiles,
+  ...scriptsBefore: readonly string[]
 ): Pick<Service, "check" | "impacts" | "stages"> {
   const check: Check = () => ({ params: { units: [unit], urls: [] }, verify: "lib/verify-api.sh" });
   return {
@@ -26,7 +27,7 @@ export function restartedAtOnce(
         content: (target) => ({
           ...withParams(check(target.cloud, target.host), { files: paths }),
           files: files(target),
-          script: ["lib/restart-at-once.sh", "lib/start-units.sh"],
+          script: [...scriptsBefore, "lib/restart-at-once.sh", "lib/start-units.sh"],
         }),
       },
     },

@@ -95,7 +95,7 @@ export const PATCHES: readonly Patch[] = [
   {
     name: "api_audit",
     daemons: ["apis"],
-    when: (cloud) => cloud.audit !== undefined,
+    when: (cloud) => cloud.audit.enabled,
     expects: {
       "keystonemiddleware/auth_token/__init__.py": [
         "class BaseAuthProtocol(",
@@ -245,6 +245,17 @@ Proposal: a periodic task of the conductor buries old build requests in cell0.`,
     why: "a project's name could run commands in its users' shells.",
     drop: "when both releases have the fix.",
     upstream: "OSSN-0097",
+  },
+  {
+    name: "dashboard_address",
+    daemons: ["apache2"],
+    when: (cloud) => cloud.audit.enabled,
+    expects: { "django/core/handlers/wsgi.py": ["def __call__(self, environ, start_response)"] },
+    what: "adds the user's address to each request that the dashboard sends to an API.",
+    why: "[the audit trail](audit.md) would have a controller's address for each change through the dashboard.",
+    drop: "when Horizon passes the address on.",
+    report: `Horizon calls the APIs from its own address, so their audit events don't say where its user was.
+Proposal: pass the client's address to each session as original_ip, as it does for Keystone.`,
   },
   {
     name: "keep_deleted",

@@ -127,3 +127,12 @@ export function osloValues(
     ]),
   );
 }
+
+/** A command that runs a program with its file of settings. */
+export const launcher = (
+  program: string,
+  settings: string,
+): Record<"content" | "mode", string> => ({
+  content: `#!/bin/sh\n${MANAGED}\nexec ${program} ${settings} "$@"\n`,
+  mode: "0755",
+});

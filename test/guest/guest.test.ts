@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import {
   copyFileSync,
   mkdirSync,
@@ -10,8 +11,10 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { connect } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
 import test from "ava";
 import { freePort } from "../unit/support/runner";
 import { DhcpNetwork } from "./support/dhcp";
@@ -49,6 +52,14 @@ function build(spec: object): { status: number | null; stdout: string; stderr: s
     encoding: "utf8",
   } as const;
   return spawnSync(join(repository, "scripts/guest/build"), options);
+}
+
+async function agent(execute: string): Promise<unknown> {
+  const socket = connect(at("agent"));
+  socket.write(`${JSON.stringify({ execute })}\n`);
+  const [line] = (await once(createInterface(socket), "line")) as [string];
+  socket.destroy();
+  return JSON.parse(line);
 }
 
 /** What Nova puts on a config drive and behind its metadata service. */
@@ -103,7 +114,7 @@ test.serial("it is built once, and is small", (t) => {
     OPENSTACK_HA_CACHE ?? join(XDG_CACHE_HOME ?? join(homedir(), ".cache"), "openstack-ha");
   image = join(cache, "guest", readlinkSync(join(cache, "guest/current")));
   execFileSync("mcopy", ["-i", join(image, "disk.raw"), "::initrd", at("initrd")]);
-  t.true(statSync(at("initrd")).size < 12 * MIB, "the initrd has less than 12 MiB");
+  t.true(statSync(at("initrd")).size < 14 * MIB, "the initrd has less than 14 MiB");
 });
 
 test.serial("it boots with a config drive, and lets its user in", async (t) => {
@@ -116,7 +127,12 @@ test.serial("it boots with a config drive, and lets its user in", async (t) => {
   machine = await Machine.start({
     folder,
     disk: at("root.raw"),
-    args: ["-drive", `file=${at("cd.iso")},media=cdrom,if=ide,readonly=on`],
+    args: [
+      ...["-drive", `file=${at("cd.iso")},media=cdrom,if=ide,readonly=on`],
+      ...["-chardev", `socket,id=agent,path=${at("agent")},server=on,wait=off`],
+      ...["-device", "virtio-serial"],
+      ...["-device", "virtserialport,chardev=agent,name=org.qemu.guest_agent.0"],
+    ],
   });
   t.is(await machine.reachable(), "web1\n");
   t.log(`SSH after ${machine.age.toFixed(1)} s`);
@@ -165,7 +181,7 @@ test.serial("it knows the commands of Tempest", async (t) => {
   await t.notThrowsAsync(ask(`(${others}) >/dev/null 2>&1`));
 });
 
-test.serial("a disk that is plugged in is there, and goes", async (t) => {
+test.serial("a disk that is plugged in is there, is frozen by the agent, and goes", async (t) => {
   t.timeout(5 * 60_000);
   writeFileSync(at("volume.raw"), "");
   truncateSync(at("volume.raw"), 64 * MIB);
@@ -197,6 +213,11 @@ test.serial("a disk that is plugged in is there, and goes", async (t) => {
       `${type} on it\n`,
     );
   }
+  await guest().ssh("sudo mkfs -t ext4 -F /dev/vdb && sudo mount /dev/vdb /mnt/vdb");
+  t.like(await agent("guest-fsfreeze-freeze"), { return: 1 });
+  t.like(await agent("guest-fsfreeze-thaw"), { return: 1 });
+  t.like(await agent("guest-shutdown"), { error: { class: "CommandNotFound" } });
+  await guest().ssh("sudo umount /mnt/vdb");
   await guest().command("device_del", { id: "volume" });
   await eventually("no vdb", async () => !/^vdb$/m.test(await disks()) || undefined);
 });

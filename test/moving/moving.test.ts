@@ -13,7 +13,7 @@ import { cloudFolder } from "../../components/util/paths";
 import { quoted } from "../../components/util/text";
 import { killImport, removeProject } from "../support/import";
 import { printed } from "../support/lab";
-import { OneHost } from "./support/one-host";
+import { OneHost } from "../support/one-host";
 
 // A project moves from one lab to another while its server writes, and then again by a full copy. The log has both outages.
 
@@ -113,16 +113,7 @@ test.serial("the old one has a server that writes to a volume full of data", asy
     volume: { name: "data", size: DATA_GIB },
   });
   await guests.volumeIs(id, "available");
-  // An emulated server would need an hour.
-  for (let gib = 0; gib < DATA_GIB; gib++)
-    await old.on(
-      "one",
-      "python3 -",
-      `import os, rados, rbd
-from concurrent.futures import ThreadPoolExecutor
-with rados.Rados(conffile="") as ceph, ceph.open_ioctx("volumes") as pool, rbd.Image(pool, "volume-${id}") as image, ThreadPoolExecutor(8) as threads:
-    list(threads.map(lambda i: image.write(os.urandom(2**22), i * 2**22), range(${256 * gib}, ${256 * (gib + 1)})))`,
-    );
+  await old.fill(id, DATA_GIB);
   await guests.reached(server);
   device = await guests.attach(server, id);
   // 1 % changes after the power button, so that all of it is left for the outage.

@@ -3,6 +3,7 @@ import test from "ava";
 import type { Change } from "../../cli/commands/audit";
 import type { Thing } from "../../components/access/openstack";
 import { power, printed } from "../support/lab";
+import { loggedIn, open } from "./support/browser";
 import { address, CONTROLLERS, site, sql, until, untilRecovered } from "./support/lab";
 import { guests, member, newImage, stranger } from "./support/tenant";
 
@@ -73,6 +74,15 @@ test.serial("it has each API, and no secret", async (t) => {
   const whole = await sql("SELECT * FROM openstack_ha.audit");
   t.regex(whole, /\tplacement\t/);
   for (const secret of [password, me.password, "gAAAAA"]) t.false(whole.includes(secret));
+});
+
+test.serial("a change through the dashboard has the user's address", async (t) => {
+  const page = await loggedIn(t);
+  await open(page, "project/security_groups/create/");
+  await page.locator("#id_name").fill("by-mouse");
+  await page.locator("input[type=submit]").click();
+  await until("its record", async () => (await trail("by-mouse")).length > 0);
+  t.like(await trail("by-mouse"), [{ action: "create", address: address("external", 1) }]);
 });
 
 test.serial("it outlives a controller", async (t) => {

@@ -79,7 +79,11 @@ test.serial("an imported qcow2 image has clones, and leaves Ceph after the last 
   await until(
     "an empty trash",
     async () =>
-      !(await onHost("rbd trash purge images --no-progress; rbd trash ls images")).includes(id),
+      !(
+        await onHost(
+          "openstack-ha-undelete empty; rbd trash purge images --no-progress; rbd trash ls images",
+        )
+      ).includes(id),
   );
 });
 

@@ -45,8 +45,11 @@ test.before(async () => {
     serverBackups: {
       repository: `sftp:vault@${addresses.management}:/home/vault/servers`,
       hostKey: site.lab.outputs.sshHostKeys[VAULT],
+      policies: { nightly: { at: `${(new Date().getUTCHours() + 12) % 24}:00`, default: true } },
     },
   });
+  // The timer's first run, which would otherwise come between those of the tests.
+  await onControllers("systemctl start openstack-job-server-backup.service");
 });
 
 test.serial("both disks are from one moment, and its owner sees the time", async (t) => {
@@ -54,7 +57,7 @@ test.serial("both disks are from one moment, and its owner sees the time", async
   await inServer(server, COUNT);
   const said = await command(`now ${server.id}`);
   t.log(said);
-  t.regex(said, /my-web: backed up \((paused|frozen) for/);
+  t.regex(said, /my-web: backed up \(frozen for/);
   await inServer(server, "sudo killall sh || :");
   t.regex(
     String(((await mine("compute", "servers"))[0]!.metadata as Json).backup_last),
@@ -74,7 +77,7 @@ test.serial("both disks are from one moment, and its owner sees the time", async
   for (const { id } of copies) await (await member()).api.remove("volumev3", `/volumes/${id}`);
 });
 
-test.serial("a job that dies or hangs leaves no server paused", async (t) => {
+test.serial("a job that dies or hangs leaves no server paused or frozen", async (t) => {
   const server = await web();
   const hold = (end: string): string => `cd /usr/local/lib/openstack-ha/server-backup; python3 -c '
 import inventory, json, moment, os, time
@@ -88,6 +91,8 @@ with moment.held(cloud.config, item, [f"{disk["pool"]}/{disk["rbd"]}" for disk i
   await hangs;
   await onHost(hold("os.kill(os.getpid(), 9)"));
   await until("its end", async () => (await state()) === "running", 5);
+  const frozen = `virsh qemu-agent-command ${server.id} '{"execute": "guest-fsfreeze-status"}'`;
+  await until("its thaw", async () => (await beside(server, frozen)).includes("thawed"), 15);
   t.is(await notes(server), "keptkept");
 });
 
@@ -110,7 +115,8 @@ test.serial("its owner's actions work between backups", async (t) => {
   for (const actions of [
     `openstack server resize --wait --flavor m1.micro ${id}; openstack server resize revert ${id}`,
     `openstack --os-volume-api-version 3.42 volume set --size 2 my-data; openstack server image create --wait ${id}`,
-    `openstack server shelve --offload --wait ${id}; openstack server unshelve --wait ${id}`,
+    `openstack server shelve ${id}; until [[ $(openstack server show -f value -c status ${id}) == SHELVED_OFFLOADED ]]; do sleep 2; done
+    openstack server unshelve --wait ${id}`,
   ]) {
     await me.shell(actions);
     await (await guests()).isActive(id);

@@ -2,7 +2,7 @@ import test from "ava";
 import { Guests } from "../../components/access/guests";
 import { readNote } from "../sites/support/site";
 import { bootKeptServer, KEPT, tenant } from "../support/kept";
-import { run } from "../support/lab";
+import { printed, run } from "../support/lab";
 import { site, until } from "./support/lab";
 
 // launch boots a server, which writes to a volume.
@@ -19,7 +19,7 @@ test.serial("launch boots a server, and prints a command that logs in", async (t
 });
 
 test.serial(
-  "Ceph keeps nothing of a volume and its clones, in whichever order they go",
+  "Ceph keeps a deleted volume and its clones for a while, in whichever order they go, and then nothing",
   async (t) => {
     const api = await site.admin();
     const guests = new Guests(api, "cloned");
@@ -41,6 +41,11 @@ test.serial(
       const listed = () => api.get<{ id: string }[]>("volumev3", "/volumes", "volumes");
       await until("a deleted volume", async () => (await listed()).every((each) => each.id !== id));
     }
+    t.regex(await printed("undelete"), /first.*\n.*cloned-original.*\n.*second/);
+    await until("its deletion in the audit trail", async () =>
+      /admin .* delete .*cloned-original/.test(await printed(`audit ${original}`)),
+    );
+    await site.on("ctl1", "openstack-ha-undelete empty");
     t.notRegex(await images(), new RegExp(order.join("|")));
   },
 );

@@ -265,13 +265,10 @@ export const MEANINGS: Meanings = {
     restore: { ...guarded(WHOLE, "backup.md"), ...guarded("id rebuild", "backup.md") },
   },
   audit: {
-    ...needsConsent(WHOLE, "the cloud no longer records who changes what", removed),
+    ...needsConsent("enabled", "the cloud no longer records who changes what", switchedOff),
     ...needsConsent("keepDays keepMiB", "older records are deleted", lowered),
   },
-  undelete: {
-    ...needsConsent(WHOLE, "deleted disks can't be brought back", removed),
-    ...needsConsent("keepHours fullPercent", "deleted disks go earlier", lowered),
-  },
+  undelete: needsConsent("keepHours fullPercent", "deleted disks go earlier", lowered),
   serverBackups: {
     ...needsConsent(WHOLE, "servers and volumes get no more backups", removed),
     ...harmless("repository hostKey accessKey authority readMiB"),

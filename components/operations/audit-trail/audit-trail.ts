@@ -1,6 +1,8 @@
-import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
+import { hostsWith } from "../../config";
+import { scriptFile, sortedJson } from "../../core/document";
 import type { Service, ServiceFiles, Target } from "../../core/service";
-import { MANAGED, programUnit, unitPath } from "../../util/render";
+import { launcher, programUnit, unitPath } from "../../util/render";
+import { restartedAtOnce } from "../at-once";
 
 const NAME = "openstack-ha-audit";
 const PROGRAM = "/usr/local/lib/openstack-ha/audit.py";
@@ -10,18 +12,12 @@ const FILES = [CONF, PROGRAM, unitPath(NAME)];
 /** audit.py on a controller. */
 export const AUDIT = `/usr/local/sbin/${NAME}`;
 
-const check: Check = () => ({
-  params: { units: [`${NAME}.service`], urls: [] },
-  verify: "lib/verify-api.sh",
-});
-
 /** The APIs write each change to the journal (scripts/lib/patches/api_audit.py), so no request waits for the database. */
 export const auditTrail: Service = {
   name: "audit-trail",
   layer: "operations",
   roles: ["controller"],
-  when: (cloud) => cloud.audit !== undefined,
-  rare: true,
+  when: (cloud) => cloud.audit.enabled,
   mode: "active/active",
   manager: "systemd",
   why: "copies the APIs' changes from its host's journal to the database",
@@ -33,37 +29,29 @@ export const auditTrail: Service = {
   packages: ["python3-pymysql"],
   ownUnits: [`${NAME}.service`],
   ports: [],
-  impacts: [
-    {
-      files: FILES,
-      how: "restarts",
-      what: "the collector of the audit trail",
-      turns: false,
-      notice: "nobody",
-      apiCallsMayFail: false,
-    },
-  ],
-  check,
   needs: ["mariadb"],
-  stages: {
-    start: {
-      content: (target) => ({
-        ...withParams(check(target.cloud, target.host), { files: FILES }),
-        files: files(target),
-        script: ["audit-trail/start.sh", "lib/restart-at-once.sh", "lib/start-units.sh"],
-      }),
-    },
-  },
+  ...restartedAtOnce(
+    "the collector of the audit trail",
+    `${NAME}.service`,
+    FILES,
+    files,
+    "audit-trail/start.sh",
+  ),
 };
 
 function files({ cloud }: Target): ServiceFiles {
-  const { keepDays, keepMiB } = cloud.audit!;
+  const { keepDays, keepMiB } = cloud.audit;
+  const vip = cloud.vips.internal;
+  const dashboards = [
+    vip,
+    ...hostsWith(cloud, "controller").map(({ addresses }) => addresses.management),
+  ];
   return {
     [PROGRAM]: { content: scriptFile("audit-trail/audit.py"), mode: "0755" },
     [CONF]: {
-      content: sortedJson({ keep_days: keepDays, keep_mib: keepMiB, vip: cloud.vips.internal }),
+      content: sortedJson({ dashboards, keep_days: keepDays, keep_mib: keepMiB, vip }),
     },
-    [AUDIT]: { content: `#!/bin/sh\n${MANAGED}\nexec ${PROGRAM} ${CONF} "$@"\n`, mode: "0755" },
+    [AUDIT]: launcher(PROGRAM, CONF),
     [unitPath(NAME)]: {
       content: programUnit(
         "Collect the audit trail",

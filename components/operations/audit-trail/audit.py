@@ -40,13 +40,15 @@ def connect() -> Any:
     return pymysql.connect(**place, charset="utf8mb4", autocommit=True, read_timeout=600, cursorclass=pymysql.cursors.DictCursor).cursor()
 
 
-def row_of(entry: Json) -> list[Any] | None:
+def row_of(config: Json, entry: Json) -> list[Any] | None:
     """Any account can write to the journal, but can't choose its _UID. Only the services' own count."""
     try:
         if not any(int(entry["_UID"]) in each for each in SERVICE_ACCOUNTS):
             return None
         record = json.loads(entry["MESSAGE"]) | {"service": pwd.getpwuid(int(entry["_UID"])).pw_name}
         record["time"] = datetime.fromisoformat(record["time"]).astimezone(UTC).replace(tzinfo=None)
+        if record["address"] in config["dashboards"]:
+            record["address"] = record["claimed_address"] or record["address"]
         # JSON can have halves of characters.
         return [str(record[key]).encode(errors="replace").decode() if record[key] is not None else None for key in FIELDS]
     except (KeyError, TypeError, ValueError) as error:
@@ -56,7 +58,8 @@ def row_of(entry: Json) -> list[Any] | None:
 
 def batches() -> Iterator[list[Json]]:
     """What the journal has got since the last batch, and now and then an empty one."""
-    start = [f"--after-cursor={CURSOR.read_text(encoding='ascii')}"] if CURSOR.exists() else []
+    # A power cut can leave the file empty.
+    start = [f"--after-cursor={CURSOR.read_text(encoding='ascii')}"] if CURSOR.exists() and CURSOR.stat().st_size else []
     command = [
         "journalctl",
         "--follow",
@@ -100,7 +103,8 @@ def collect(config: Json) -> None:
     insert = f"INSERT IGNORE INTO audit ({', '.join(f'`{key}`' for key in FIELDS)}) VALUES ({', '.join(['%s'] * len(FIELDS))})"
     purged = -float(PURGE_SECONDS)
     for entries in batches():
-        rows, is_due = [row for row in map(row_of, entries) if row], time.monotonic() - purged >= PURGE_SECONDS
+        rows = [row for entry in entries if (row := row_of(config, entry))]
+        is_due = time.monotonic() - purged >= PURGE_SECONDS
         # The journal keeps them while the database is down.
         while rows or is_due:
             try:

@@ -1,9 +1,10 @@
 import { z } from "zod";
-import { integer } from "../../config/primitives";
+import { flag, integer } from "../../config/primitives";
 import type { ServiceOptions } from "../../config/service-options";
 
 const audit = z
   .strictObject({
+    enabled: flag(true).describe("Whether the cloud records them. Default true."),
     keepDays: integer(1, 36500, 366).describe(
       "Days for which the trail keeps a change. Default 366.",
     ),
@@ -11,8 +12,8 @@ const audit = z
       "Its size in the database, at about 1,000 changes for each MiB. Beyond it, the busiest project loses its oldest. Default 2048.",
     ),
   })
-  .describe("The audit trail: who has changed what through the APIs.");
+  .describe("The audit trail: the changes that users make through the APIs.");
 
 export const options = {
-  blocks: { audit: audit.optional() },
+  blocks: { audit: audit.prefault({}) },
 } satisfies ServiceOptions;

@@ -3,7 +3,7 @@ import { type Check, sortedJson, withParams } from "../../core/document";
 import { jobFiles, jobUnit, timersOf } from "../../core/jobs";
 import type { Service, ServiceFiles, Target } from "../../core/service";
 import { others } from "../../secrets/versions";
-import { MANAGED } from "../../util/render";
+import { launcher } from "../../util/render";
 import { resticFiles } from "../backup/repository";
 import { DISK_PACKAGES, diskAccess, diskProgram } from "../disks/disks";
 import { holdAccess } from "../server-hold/server-hold";
@@ -99,10 +99,7 @@ function files(target: Target): ServiceFiles {
     ),
     ...resticFiles(RESTIC, cloud.stack, cloud.serverBackups!, NAME),
     [CONF]: { content: sortedJson(jobSettings(cloud)), mode: "0600" },
-    [SERVER_BACKUP]: {
-      content: `#!/bin/sh\n${MANAGED}\nexec ${CODE}/server_backup.py ${CONF} "$@"\n`,
-      mode: "0755",
-    },
+    [SERVER_BACKUP]: launcher(`${CODE}/server_backup.py`, CONF),
     ...jobFiles(target, {
       name: NAME,
       description: "Back up the servers and volumes that are due",

@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 import uuid
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
@@ -93,22 +94,29 @@ def release(cluster: Cluster, pool: str, name: str, snapshot: str) -> None:
         rbd.RBD().rename(cluster.pool(pool), name, f"{PREFIX}0-{name}")
 
 
-def surplus(cluster: Cluster, percent: int) -> tuple[float, dict[str, float]]:
-    """The bytes of Ceph's disks that have to become free, and how many of them a byte in each pool takes."""
+def surpluses(cluster: Cluster, percent: int) -> Iterator[tuple[float, dict[str, float]]]:
+    """For each class of Ceph's disks: the bytes that have to become free, and how many of them a byte takes in each pool there."""
 
-    def ask(command: str) -> Json:
+    def ask(command: str) -> Any:
         status, answer, error = cluster.login(cluster.config["volumes"]).mon_command(json.dumps({"prefix": command, "format": "json"}), b"")
         if status:
             raise OSError(f"ceph {command}: {error}")
-        return dict(json.loads(answer))
+        return json.loads(answer)
 
-    used = ask("df")
-    over = [
-        each["total_used_raw_bytes"] - each["total_bytes"] * percent / 100 for each in (used["stats"], *used["stats_by_class"].values())
-    ]
-    if any("FULL" in name for name in ask("health")["checks"]):
-        over.append(used["stats"]["total_bytes"] * NEARLY_FULL_SHARE)
-    return max(over), {each["name"]: max(1, each["stats"]["bytes_used"] / (each["stats"]["stored"] or 1)) for each in used["pools"]}
+    used, is_nearly_full = ask("df"), any("FULL" in name for name in ask("health")["checks"])
+    # A rule without a class has "", and uses all disks.
+    rules = {
+        rule["rule_id"]: {step["item_name"].partition("~")[2] for step in rule["steps"] if step["op"] == "take"}
+        for rule in ask("osd crush rule dump")
+    }
+    classes = {each["pool_name"]: rules[each["crush_rule"]] for each in ask("osd dump")["pools"]}
+    copies = {each["name"]: max(1, each["stats"]["bytes_used"] / (each["stats"]["stored"] or 1)) for each in used["pools"]}
+    sizes = used["stats_by_class"] or {"": used["stats"]}
+    fullest = max(sizes.values(), key=lambda each: each["total_used_raw_bytes"] / (each["total_bytes"] or 1))
+    for name, size in sizes.items():
+        least = size["total_bytes"] * NEARLY_FULL_SHARE if is_nearly_full and size is fullest else 0
+        over = size["total_used_raw_bytes"] - size["total_bytes"] * percent / 100
+        yield max(least, over), {pool: count for pool, count in copies.items() if classes[pool] & {"", name}}
 
 
 def own_bytes(cluster: Cluster, disk: Json) -> int:
@@ -138,20 +146,22 @@ def unwanted_projects(apis: Apis) -> set[str]:
 def purge(config: Json, cluster: Cluster) -> None:
     if not (disks := deleted(cluster)):
         return
-    unwanted, kept = unwanted_projects(Apis(config)), []
+    unwanted, kept = unwanted_projects(Apis(config)), set()
     for disk in disks:
         if disk["wanted"] and disk["project"] not in unwanted and time.time() < disk["time"] + 3600 * config["keep_hours"]:
-            kept.append(disk)
+            kept.add(disk["image"])
         else:
             remove(cluster, disk["pool"], disk["image"])
-    make_room(cluster, kept, config["full_percent"])
+    for missing, copies in surpluses(cluster, config["full_percent"]):
+        if missing > 0:
+            there = [each for each in deleted(cluster) if each["image"] in kept and each["wanted"] and each["pool"] in copies]
+            make_room(cluster, there, missing, copies)
 
 
-def make_room(cluster: Cluster, disks: list[Json], percent: int) -> None:
+def make_room(cluster: Cluster, disks: list[Json], missing: float, copies: dict[str, float]) -> None:
     """The project that keeps most loses its oldest. So no project pushes out the disks of another."""
-    missing, copies = surplus(cluster, percent)
     projects: dict[str, list[tuple[float, Json]]] = {}
-    for disk in disks if missing > 0 else []:
+    for disk in disks:
         projects.setdefault(disk["project"], []).append((own_bytes(cluster, disk) * copies[disk["pool"]], disk))
     # Ceph's figures lag behind a removal, so this counts by itself.
     while missing > 0 and any(projects.values()):
@@ -215,9 +225,11 @@ def copy(config: Json, cluster: Cluster, pool: str, name: str, volume: str) -> N
 
 def main(file: str, command: str, *words: str) -> None:
     config = json.loads(Path(file).read_text(encoding="utf-8"))
+    if command == "due" and not has_vip(config):
+        return
     cluster = Cluster(config)
     match command:
-        case "due" if has_vip(config):
+        case "due":
             purge(config, cluster)
         case "empty":
             # An original follows its clones.

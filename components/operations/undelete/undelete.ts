@@ -2,7 +2,7 @@ import { keepsDeleted } from "../../config/operations";
 import { type Check, sortedJson } from "../../core/document";
 import { jobFiles, timersOf } from "../../core/jobs";
 import type { Service, ServiceFiles, Target } from "../../core/service";
-import { MANAGED } from "../../util/render";
+import { launcher } from "../../util/render";
 import { DISK_PACKAGES, diskAccess, diskProgram } from "../disks/disks";
 
 const NAME = "undelete";
@@ -20,7 +20,6 @@ export const undelete: Service = {
   name: NAME,
   layer: "operations",
   roles: ["controller"],
-  rare: true,
   needsCompute: true,
   when: keepsDeleted,
   mode: "active/active",
@@ -54,15 +53,12 @@ export const undelete: Service = {
 
 function files(target: Target): ServiceFiles {
   const { cloud } = target;
-  const { fullPercent = 65, keepHours = 24 } = cloud.undelete ?? {};
+  const { fullPercent, keepHours } = cloud.undelete;
   const config = { ...diskAccess(cloud), full_percent: fullPercent, keep_hours: keepHours };
   return {
     ...diskProgram(CODE, [`${NAME}/undelete.py`]),
     [CONF]: { content: sortedJson(config), mode: "0600" },
-    [UNDELETE]: {
-      content: `#!/bin/sh\n${MANAGED}\nexec ${CODE}/undelete.py ${CONF} "$@"\n`,
-      mode: "0755",
-    },
+    [UNDELETE]: launcher(`${CODE}/undelete.py`, CONF),
     ...jobFiles(target, {
       name: NAME,
       description: "Remove the deleted disks whose time is up",

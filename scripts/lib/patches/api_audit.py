@@ -51,6 +51,8 @@ def records(request: Any, response: Any) -> list[dict[str, Any]]:
         "credential": token.get("application_credential", token.get("OS-TRUST:trust", {})).get("id"),
         # A client can send this header too, but HAProxy's comes last.
         "address": request.headers.get("X-Forwarded-For", request.remote_addr or "").rpartition(",")[2].strip(),
+        # Any client can claim this. The collector believes only a controller.
+        "claimed_address": request.headers.get("X-Dashboard-User"),
         "request": request.environ.get("openstack.request_id"),
     }
     answered = things_in(response) if response is not None and response.status_int < 300 and not path.endswith("/action") else []

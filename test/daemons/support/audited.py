@@ -11,7 +11,7 @@ application = initialize_public_application()
 
 
 def ask(method, path, body=None, token="", **headers):
-    headers = {"X-Auth-Token": token, "X-Forwarded-For": "192.0.2.66, 203.0.113.9", **headers}
+    headers = {"X-Auth-Token": token, "X-Forwarded-For": "192.0.2.66, 203.0.113.9", "X-Dashboard-User": "192.0.2.67", **headers}
     data = body if isinstance(body, bytes) else json.dumps(body).encode() if body else b""
     request = webob.Request.blank(path, method=method, headers=headers, body=data, content_type="application/json")
     return request.get_response(application)

@@ -15,7 +15,12 @@ const EXPECTED: readonly RegExp[] = [
   /^update lab-image-\S+ (create|environment|create,environment)$/,
   // It prepares and checks the machine that runs the lab, and touches no host.
   /^update lab-machine (create|environment|create,environment)$/,
+  // New servers get the guest agent's channel. The images keep their data.
+  /^update content-image-(debian-13|test) properties$/,
 ];
+
+/** The services that every cloud has got since. */
+const ADDED = /^(create |new \S+::)(audit-trail|undelete)(-[\w-]+)?$/;
 
 /** A stack that doesn't name an end of its hosts' certificates gets ones that last as long as their CA. */
 export const RENEWED = /^secret base-secrets-\S+ stdin\.tls-(?:controller-|host-|scraper)/;
@@ -31,7 +36,7 @@ export function differences(previewed: Previewed): string[] {
     ...otherUrns(previewed),
     ...changes(previewed).filter((line) => !isExpected(line)),
     ...losses(previewed),
-  ].filter((line) => !RENEWED.test(line));
+  ].filter((line) => !RENEWED.test(line) && !ADDED.test(line));
 }
 
 /** The services whose files a fix has changed in all clouds, each with the reason. A new release empties these lists too. */

@@ -17,18 +17,9 @@ export const addedHost = (name: AddedHost): Host => ({ name, ...ADDED_HOSTS[name
 
 /** The runner sets these as a scenario declares them, and otherwise as `init` wrote them. A scenario may leave them changed. */
 const MANAGED = [
-  ...["audit", "backup", "config", "consent", "content.images", "content.presets", "extensions"],
+  ...["backup", "config", "consent", "content.images", "content.presets", "extensions"],
   ...["firewall.shareClients", "instanceHa.enabled", "lab.slowMachine", "logs", "monitoring"],
-  ...[
-    "octavia.amphora",
-    "serverBackups",
-    "services",
-    "site",
-    "time",
-    "tls",
-    "undelete",
-    "volumeBackups",
-  ],
+  ...["octavia.amphora", "serverBackups", "services", "site", "time", "tls", "volumeBackups"],
 ] as const;
 
 export interface Needs {

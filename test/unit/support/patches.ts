@@ -18,8 +18,6 @@ export const withAllPatches = (release: string) => ({
   physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
   services: ["barbican", "manila", "octavia"],
   octavia: { amphora: true },
-  audit: {},
-  undelete: {},
   volumeBackends: [
     { name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" },
     { name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" },
