@@ -86,6 +86,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "backup.restore.rebuild",
       "serverBackups.accessKey",
       "serverBackups.authority",
+      "audit.enabled",
       "monitoring.prometheus",
       // Its other values are steps of a move, which security.test.ts has.
       "security.tls",
