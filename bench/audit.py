@@ -11,7 +11,7 @@ import webob
 from keystone.server.wsgi import initialize_public_application
 from keystonemiddleware.auth_token import BaseAuthProtocol
 
-ROUNDS = 300
+ROUNDS = 100
 
 sys.argv[1:] = []
 application = initialize_public_application()
