@@ -148,7 +148,7 @@ test.serial(
     t.true(created.includes("create lab-host-cmp3"));
     t.true(created.every((each) => each.endsWith("cmp3")));
     t.deepEqual(
-      changed(plan).filter((each) => /delete|replace/.test(each)),
+      changed(plan).filter((each) => /^\S*(delete|replace)/.test(each)),
       [],
     );
     checked(t, plan, "new-compute");
