@@ -5,7 +5,7 @@ import { once } from "../util/once";
 import { DEBIANS_RELEASE, type Lock, parseLock } from "../config/release";
 import { type FileSpec, PATCHED, scriptFile } from "../core/document";
 import { ROOT, scriptFromProgram, scriptPath } from "../util/paths";
-import { digest, MANAGED } from "../util/render";
+import { digest, launcher } from "../util/render";
 import type { ServiceFiles } from "../core/service";
 
 /** Where a host has OpenStack's code: in Debian's packages, or in a Python environment beside them. */
@@ -73,12 +73,7 @@ export function pythonProgram(cloud: Cloud, name: string): FileSpec {
 
 /** Steps, timers and operators find this command before Debian's, and so use the release that the service runs. */
 export function commandFile(name: string, command: string): ServiceFiles {
-  return {
-    [`/usr/local/bin/${name}`]: {
-      content: `#!/bin/sh\n${MANAGED}\nexec ${command} "$@"\n`,
-      mode: "0755",
-    },
-  };
+  return { [`/usr/local/bin/${name}`]: launcher(command) };
 }
 
 export function commandFiles(cloud: Cloud, names: readonly string[]): ServiceFiles {

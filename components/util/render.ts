@@ -128,11 +128,8 @@ export function osloValues(
   );
 }
 
-/** A command that runs a program with its file of settings. */
-export const launcher = (
-  program: string,
-  settings: string,
-): Record<"content" | "mode", string> => ({
-  content: `#!/bin/sh\n${MANAGED}\nexec ${program} ${settings} "$@"\n`,
+/** A script that runs these words, and then its own arguments. */
+export const launcher = (...words: readonly string[]): Record<"content" | "mode", string> => ({
+  content: `#!/bin/sh\n${MANAGED}\nexec ${words.join(" ")} "$@"\n`,
   mode: "0755",
 });

@@ -45,12 +45,7 @@ export class Member {
 
   /** A token has the catalogue of its time. */
   async logInAgain(): Promise<void> {
-    const { name, password } = this;
-    const { authUrl } = this.site.lab.outputs;
-    Object.assign(
-      this.api,
-      await OpenStack.login({ authUrl, domain: name, password, project: name, user: name }),
-    );
+    Object.assign(this.api, (await Member.logIn(this.site, this.name, this.password)).api);
   }
 
   /** Runs a script in an empty folder on a controller, which has the stock clients. */
