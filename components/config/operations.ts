@@ -6,12 +6,13 @@ import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
-/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups` and `updates`. */
+/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups`, `undelete` and `updates`. */
 export function checkOperations(candidate: Candidate, report: Report, warn: Report): void {
   const { backup, logs, serverBackups } = candidate.settings;
   for (const [name, block] of Object.entries({ backup, logs, serverBackups }))
     if (block?.authority) read(`${name}.authority`, block.authority, candidate.texts, report);
   checkRepositories(candidate, report);
+  checkDisksInCeph(candidate, report);
   checkServerBackups(candidate, report);
   checkReceivers(candidate, report);
   checkUpdates(candidate, report);
@@ -50,11 +51,16 @@ export const keepsDeleted = (cloud: Cloud): boolean =>
   hasCompute(cloud.hosts) &&
   (cloud.undelete.keepHours > 0 || cloud.serverBackups !== undefined);
 
-function checkServerBackups({ settings, shape }: Candidate, report: Report): void {
-  const { ceph, serverBackups } = settings;
+function checkDisksInCeph({ named, settings, shape }: Candidate, report: Report): void {
+  const { ceph, serverBackups, undelete } = settings;
+  if (!ceph || !shape || (ceph.enabled && hasCompute(shape.hosts))) return;
+  const asked = { serverBackups, undelete: named.includes("undelete") && undelete?.keepHours };
+  for (const [name, isAsked] of Object.entries(asked))
+    if (isAsked) report(name, "the cloud has no servers (VMs) with disks in Ceph", "remove it");
+}
+
+function checkServerBackups({ settings: { serverBackups } }: Candidate, report: Report): void {
   if (!serverBackups) return;
-  if (ceph && shape && !(ceph.enabled && hasCompute(shape.hosts)))
-    report("serverBackups", "the cloud has no servers (VMs) with disks in Ceph", "remove it");
   const policies = Object.entries(serverBackups.policies);
   if (policies.length === 0)
     report(

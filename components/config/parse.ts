@@ -163,6 +163,7 @@ function soundParts(catalogue: Catalogue, raw: unknown): Omit<Candidate, "catalo
   });
   return {
     settings,
+    named: Object.keys(given).filter((name) => given[name] !== undefined),
     hosts,
     marks,
     shape: shapeOf(settings, hosts),

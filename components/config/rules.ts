@@ -10,6 +10,8 @@ export interface Candidate {
   readonly catalogue: Catalogue;
   /** Top-level options without a mistake of form; `hosts` is apart. */
   readonly settings: Partial<Omit<Settings, "hosts">>;
+  /** The top-level options that the stack sets. */
+  readonly named: readonly string[];
   /** Undefined where the options of the networks have a mistake of form. */
   readonly shape: Shape | undefined;
   /** Hosts without a mistake of form. */
