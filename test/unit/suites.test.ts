@@ -19,14 +19,14 @@ function withTool(t: ExecutionContext, name: string): Room {
   return here;
 }
 
-test("CI runs every file of the fast and the full tier, of ssh and of checkers, but for the suite beyond-ci", (t) => {
+test("CI runs every file of the fast and the full tier, of ssh and of checkers, but for the suites beyond-ci and import", (t) => {
   const [fast, full, ci] = [listed(), listed("--full"), listed("--ci")];
   t.true(fast.includes("test/engine/last-release.test.ts"));
   t.false(fast.includes("test/unit/step.test.ts"));
   t.true(full.includes("test/unit/step.test.ts"));
   t.deepEqual(
-    new Set([...fast, ...full, ...listed("ssh", "checkers")]).difference(new Set(ci)),
-    new Set(listed("beyond-ci")),
+    [...new Set([...fast, ...full, ...listed("ssh", "checkers")]).difference(new Set(ci))].sort(),
+    listed("beyond-ci", "import").sort(),
   );
 });
 
