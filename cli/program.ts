@@ -254,7 +254,7 @@ command("drift [name...]", "find what changed on the hosts and in the API since 
   .option(...JSON_);
 command(
   "explain <name>",
-  "what a service, host, step or resource is, and what depends on it",
+  "what a service, host, failure domain, step or resource is, and what depends on it",
 ).option("--plan <file>", PLAN);
 command("logs [host] [service]", "print the log of a service that status lists, or of one request")
   .option("-f, --follow", "follow the log")

@@ -5,6 +5,7 @@ import { openPorts, portAt } from "../components/core/ports";
 import type { Cloud, HostConfig } from "../components/config";
 import { chooseAmong, didYouMean } from "../components/config/errors";
 import type { StepDocument } from "../components/core/document";
+import { domainsOf, lossOf } from "./domains";
 import { documentOf, nameOf, type Plan, type PlanStep, type ResourceState } from "./plan";
 import { plural } from "../components/util/text";
 import { ownNetworks } from "../components/config/layout";
@@ -24,13 +25,15 @@ export function explain(subject: Subject, name: string): string {
   if (entry) return explainService(subject, entry);
   const host = subject.cloud.hosts.find((each) => [each.name, each.fullName].includes(name));
   if (host) return explainHost(subject, host);
+  const domains = domainsOf(subject.cloud);
+  if (domains.includes(name)) return explainDomain(subject.cloud, name);
   const step = subject.plan.steps.find(({ urn }) => nameOf(urn) === name);
   if (step) return explainResource(subject, step);
   const short = [...servicesIn(subject.cloud), ...subject.cloud.hosts].map((each) => each.name);
-  const names = [...short, ...subject.plan.steps.map(({ urn }) => nameOf(urn))];
+  const names = [...short, ...domains, ...subject.plan.steps.map(({ urn }) => nameOf(urn))];
   const known = findService(subject.cloud.catalogue, name);
   throw new Error(
-    `${name}: ${subject.cloud.stack} has no service, host, step or resource of this name${known ? ", though other clouds do" : ""}. Fix: ${chooseAmong(name, didYouMean(name, names) ? names : short)}`,
+    `${name}: ${subject.cloud.stack} has no service, host, failure domain, step or resource of this name${known ? ", though other clouds do" : ""}. Fix: ${chooseAmong(name, didYouMean(name, names) ? names : short)}`,
   );
 }
 
@@ -127,7 +130,7 @@ function summary(document: StepDocument | undefined): string {
     .join(" and ");
 }
 
-// ---- A host -----------------------------------------------------------------------------------------------------
+// ---- A host, or a failure domain --------------------------------------------------------------------------------
 
 function explainHost({ cloud, plan }: Subject, host: HostConfig): string {
   const steps = plan.steps.filter(({ newState }) => documentOf(newState)?.step.host === host.name);
@@ -139,12 +142,30 @@ function explainHost({ cloud, plan }: Subject, host: HostConfig): string {
     addresses: ownNetworks(cloud).map((network) => `${network} ${host.addresses[network]}`),
     BMC: host.bmc ? `${host.bmc.address}:${host.bmc.port}` : [],
     "fails together with": `${host.failureDomain}: ${list(shares.map(({ name }) => name))}`,
+    ...lossSections(cloud, host.failureDomain),
     services: services.map(({ name, why }) => `${name}: ${why}`),
     "when it dies": services
       .filter(({ name }) => name !== "base")
       .map(({ name, whenItDies }) => `${name}: ${whenItDies}`),
     steps: `${steps.length}: ${list(steps.map(({ urn }) => nameOf(urn)))}`,
   });
+}
+
+function explainDomain(cloud: Cloud, domain: string): string {
+  const hosts = cloud.hosts.filter(({ failureDomain }) => failureDomain === domain);
+  return sections(`${domain}: a failure domain`, {
+    hosts: hosts.map(({ name, roles }) => `${name}: ${roles.join(", ")}`),
+    ...lossSections(cloud, domain),
+  });
+}
+
+function lossSections(cloud: Cloud, domain: string): Sections {
+  const { loses, pauses, stops } = lossOf(cloud, domain);
+  return {
+    [`the loss of ${domain} stops`]: stops,
+    "it pauses for seconds": pauses,
+    "lost with its disks": loses.length > 0 ? loses : "nothing",
+  };
 }
 
 // ---- A step, or any other resource ------------------------------------------------------------------------------

@@ -49,7 +49,7 @@ interface Options {
   readonly output?: string;
 }
 
-type Planned = Pick<ReportOptions, "catalogue" | "notes" | "refusals" | "violations"> & {
+type Planned = Pick<ReportOptions, "catalogue" | "cloud" | "notes" | "refusals" | "violations"> & {
   readonly plan: Plan;
 };
 
@@ -69,6 +69,7 @@ async function planOf(stack: Stack, options: Options): Promise<Planned> {
   return {
     plan: options.base ? plan : withConfiguration(plan, configurationOf(cloud)),
     catalogue: cloud.catalogue,
+    cloud,
     notes,
     refusals: [...secretRefusals(cloud), ...(refusals?.(cloud) ?? [])],
     violations: violations(judged(cloud, documents), rulesOf(cloud)),

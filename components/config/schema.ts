@@ -634,6 +634,14 @@ const schemaOf = (catalogue: Catalogue) =>
         examples: [["remove services.heat", "set ceph.replicas to 2"]],
       })
       .optional(),
+    acceptedRisks: z
+      .array(z.string().trim().min(1))
+      .meta({
+        description:
+          "Advisory rules that the site knowingly breaks, so that nothing warns of them again (docs/policies.md). Default none.",
+        examples: [["controllers-spread"]],
+      })
+      .optional(),
     highAvailability: flag(true).describe(
       "Whether the cloud must survive the loss of any host. With false, one host can have all roles. Default true.",
     ),

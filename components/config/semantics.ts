@@ -9,7 +9,7 @@ import { checkInstall } from "./install-rules";
 import { checkInventory } from "./inventory";
 import { checkLibvirt } from "./libvirt";
 import { checkOperations } from "./operations";
-import { checkNames, type Candidate, type PlacedHost, type Report } from "./rules";
+import { checkNames, type Candidate, type Report } from "./rules";
 import { minimumSeedLength, networkNames } from "./schema";
 import { checkSecurity, checkTexts } from "./security-rules";
 import { checkPlacement, isRemovable } from "./storage";
@@ -166,27 +166,6 @@ function checkControllers(
       `${count} controllers survive no more failures than ${count - 1}`,
       `use ${count - 1} or ${count + 1}`,
     );
-  }
-
-  const domains = new Map<string, PlacedHost[]>();
-  for (const host of controllers) {
-    const domain = host.failureDomain ?? `host ${host.name}`;
-    domains.set(domain, [...(domains.get(domain) ?? []), host]);
-  }
-  const declared = new Set(hosts.map(({ failureDomain, name }) => failureDomain ?? `host ${name}`));
-  // One domain for everything says that there is only one: nothing to spread over.
-  if (declared.size === 1) {
-    return;
-  }
-  const most = Math.floor((count - 1) / 2);
-  for (const [domain, members] of domains) {
-    if (members.length > most) {
-      warn(
-        `hosts[${members[most]!.index}].failureDomain`,
-        `${members.length} of ${count} controllers are in ${domain}. If it fails, no majority is left`,
-        `place at most ${most} in one failure domain. If there is only one, set it for all hosts`,
-      );
-    }
   }
 }
 

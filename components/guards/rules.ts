@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { Cloud, Configuration, HostConfig } from "../config/cloud";
+import { chooseAmong } from "../config/errors";
 import { LAST_MONTH } from "../config/security";
 import type { Judged, Rule } from "../core/rule";
 import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../ha/haproxy/tls";
@@ -106,6 +107,15 @@ function crowded({ hosts }: Judged, what: string, names: readonly string[], most
   });
 }
 
+/** Not every site has a third failure domain. */
+const orAccept = (name: string, fix: string): Pick<Rule, "fix" | "name"> => ({
+  name,
+  fix: `${fix}. Or add ${name} to acceptedRisks`,
+});
+
+/** How many of them can fail without taking the majority along. */
+const minority = ({ length }: readonly string[]): number => Math.floor((length - 1) / 2);
+
 export const RULES: readonly Rule[] = [
   {
     name: "three-controllers",
@@ -136,22 +146,36 @@ export const RULES: readonly Rule[] = [
     },
   },
   {
-    name: "monitors-spread",
+    ...orAccept("controllers-spread", "place the controllers in three failure domains"),
     severity: "advisory",
-    demand: "No failure domain has a majority of Ceph's monitors.",
-    reason: "If that one fails, all volumes stop.",
-    fix: "place the storage hosts with the lowest ids in three failure domains",
+    demand: "No failure domain has half of the controllers.",
+    reason: "If that one fails, the APIs stop, and no server starts elsewhere.",
     find: (plan) => {
-      const monitors = (ceph(plan)?.monitors ?? []).map((each) => each.split(" ")[0]!);
-      return crowded(plan, "monitors", monitors, Math.floor((monitors.length - 1) / 2));
+      const controllers = withRole(plan, "controller");
+      return crowded(plan, "controllers", controllers, minority(controllers));
     },
   },
   {
-    name: "copies-spread",
+    ...orAccept(
+      "monitors-spread",
+      "place the storage hosts with the lowest ids in three failure domains",
+    ),
+    severity: "advisory",
+    demand: "No failure domain has a majority of Ceph's monitors.",
+    reason: "If that one fails, all volumes stop.",
+    find: (plan) => {
+      const monitors = (ceph(plan)?.monitors ?? []).map((each) => each.split(" ")[0]!);
+      return crowded(plan, "monitors", monitors, minority(monitors));
+    },
+  },
+  {
+    ...orAccept(
+      "copies-spread",
+      "set ceph.failureDomain to rack, with storage hosts in ceph.replicas failure domains",
+    ),
     severity: "advisory",
     demand: "Ceph keeps taking writes when any one failure domain is lost.",
     reason: "One rack can hold several copies.",
-    fix: "set ceph.failureDomain to rack, with storage hosts in ceph.replicas failure domains",
     find: (plan) => {
       if (ceph(plan)?.failure_domain === "rack") return [];
       const { min_size: least = 0, size = 0 } = ceph(plan) ?? {};
@@ -159,11 +183,10 @@ export const RULES: readonly Rule[] = [
     },
   },
   {
-    name: "gateways-spread",
+    ...orAccept("gateways-spread", "give the role network to a host in another failure domain"),
     severity: "advisory",
     demand: "The network hosts are in more than one failure domain.",
     reason: "If their rack fails, servers lose their floating addresses and the way outside.",
-    fix: "give the role network to a host in another failure domain",
     find: (plan) => {
       const gateways = withRole(plan, "network");
       return crowded(plan, "network hosts", gateways, gateways.length - 1);
@@ -324,7 +347,7 @@ export const RULES: readonly Rule[] = [
   },
 ];
 
-/** The built-in rules, and those of the site's extensions. */
+/** The built-in rules and those of the site's extensions, without the accepted ones. */
 export function rulesOf(cloud: Cloud): Rule[] {
   const ofSite = cloud.catalogue.rules.map((rule): Rule => ({
     ...rule,
@@ -333,7 +356,27 @@ export function rulesOf(cloud: Cloud): Rule[] {
   const builtIn = RULES.map((rule): Rule =>
     rule.safeDefault && cloud.safeDefaults ? { ...rule, severity: "mandatory" } : rule,
   );
-  return [...builtIn, ...ofSite];
+  const { acceptedRisks = [] } = cloud;
+  const all = [...builtIn, ...ofSite];
+  const advice = all.filter(({ severity }) => severity === "advisory").map(({ name }) => name);
+  const misnamed = acceptedRisks
+    .filter((name) => !advice.includes(name))
+    .map((name): Rule => {
+      const isRule = all.some((rule) => rule.name === name);
+      return {
+        name: "accepted-risks",
+        severity: "mandatory",
+        demand: "`acceptedRisks` names advisory rules.",
+        reason: "Any other entry would do nothing.",
+        fix: isRule ? "remove it, and follow the rule" : chooseAmong(name, advice),
+        find: () => [
+          `acceptedRisks: expected an advisory rule, got ${name}${isRule ? ", which is mandatory" : ""}`,
+        ],
+      };
+    });
+  const isAccepted = ({ name, severity }: Rule): boolean =>
+    severity === "advisory" && acceptedRisks.includes(name);
+  return [...misnamed, ...all.filter((rule) => !isAccepted(rule))];
 }
 
 /** What breaks the rules, mandatory ones first, each with its fix on one line. */

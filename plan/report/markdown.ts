@@ -1,5 +1,6 @@
 import { type Change, changesOf, isProvider, type SecretChange } from "./changes";
 import { type Event, eventsOf } from "./events";
+import type { Cloud } from "../../components/config";
 import type { Catalogue } from "../../components/config/catalogue";
 import { unbundled } from "../bundles";
 import { type Diagnostic, nameOf, plainMessage, type Plan } from "../plan";
@@ -7,6 +8,7 @@ import type { violations } from "../../components/guards/rules";
 import { plural } from "../../components/util/text";
 import { code, hostList, html, short, shortType } from "./text";
 import { type Group, groupsOf, groupText } from "./diffs";
+import { domainsSection } from "./domains";
 import { changedOptions } from "./options";
 import { isOwnText, ownChange } from "./own-change";
 
@@ -24,6 +26,8 @@ export interface ReportOptions {
   readonly refusals?: readonly string[];
   /** Left out where the rules were not checked. */
   readonly violations?: ReturnType<typeof violations>;
+  /** Left out where the plan is of another stack. */
+  readonly cloud?: Cloud;
 }
 
 const DEFAULT_LIMIT = 60_000;
@@ -36,7 +40,14 @@ const CUT = "**Cut to fit into a comment.** See `./cloud preview --diff`.";
 
 export function report(resources: Plan, options: ReportOptions): string {
   const plan = unbundled(resources);
-  const { catalogue, limit = DEFAULT_LIMIT, notes = [], stack, violations: broken } = options;
+  const {
+    catalogue,
+    cloud,
+    limit = DEFAULT_LIMIT,
+    notes = [],
+    stack,
+    violations: broken,
+  } = options;
   const changes = changesOf(plan);
   const events = eventsOf(catalogue, plan, changes);
   const head = [
@@ -45,7 +56,12 @@ export function report(resources: Plan, options: ReportOptions): string {
     `<details><summary>${summary(plan, changes)}</summary>`,
     ...notes.map((note) => `> ${note}`),
   ];
-  const effects = [dangers(events, changes), ...(broken ? [rules(broken)] : []), problems(plan)];
+  const effects = [
+    dangers(events, changes),
+    broken ? rules(broken, cloud?.acceptedRisks) : "",
+    problems(plan),
+  ];
+  const domains = cloud ? domainsSection(cloud) : "";
   const render = (own: string, ...details: readonly string[]): string =>
     `${[...head, own, ...effects, ...details, "</details>"].filter(Boolean).join("\n\n")}\n`;
   // The details give way to the operator's own change. The effects take at most half of the room from it.
@@ -54,11 +70,11 @@ export function report(resources: Plan, options: ReportOptions): string {
   const groups = groupsOf(changes, (change, text) => !isOwnText(change, text));
   for (const lines of DIFF_LINES) {
     const details = [unknowns(changes), otherTexts(changes, groups, lines), resourceList(changes)];
-    const text = render(own, ...details, lines < Infinity ? CUT : "");
+    const text = render(own, domains, ...details, lines < Infinity ? CUT : "");
     if (Buffer.byteLength(text) <= limit) return text;
   }
-  const text = render(own, CUT);
-  return Buffer.byteLength(text) <= limit ? text : clipped(render(own), limit);
+  const shortest = [render(own, domains, CUT), render(own, CUT)];
+  return shortest.find((text) => Buffer.byteLength(text) <= limit) ?? clipped(render(own), limit);
 }
 
 /** Whether the report's verdict is that `up` refuses the change. */
@@ -221,8 +237,9 @@ function merged(events: readonly Event[]): Event[] {
 
 // ---- Policies and messages ---------------------------------------------------------------------------------------
 
-function rules(broken: ReturnType<typeof violations>): string {
-  if (broken.length === 0) return "The plan follows all rules of docs/policies.md.";
+function rules(broken: ReturnType<typeof violations>, accepted: readonly string[] = []): string {
+  const others = accepted.length > 0 ? " that aren't in `acceptedRisks`" : "";
+  if (broken.length === 0) return `The plan follows all rules of docs/policies.md${others}.`;
   const mandatory = broken.filter(({ rule }) => rule.severity === "mandatory");
   return [
     "### Broken rules",

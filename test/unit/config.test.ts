@@ -13,7 +13,6 @@ import {
   parseSource,
   withFiles,
   type Cloud,
-  resolveSource,
 } from "../../components/config";
 import { didYouMean } from "../../components/config/errors";
 import { LAB_DEFAULTS, withLabDefaults } from "../../components/config/lab-defaults";
@@ -200,19 +199,6 @@ test("all in one failure domain is accepted: there is nothing to spread over", (
     set(options, `hosts[${i}].failureDomain`, "rack1");
   }
   t.deepEqual(mistakesIn(options), []);
-});
-
-test("five controllers outlive the loss of a rack of two, not of three", (t) => {
-  const options = validOptions();
-  set(options, "hosts[3].roles", ["controller", "network"]);
-  set(options, "hosts[4].roles", ["controller", "storage"]);
-  set(options, "hosts[5]", { name: "cmp2", id: 22, roles: ["compute"], failureDomain: "rack3" });
-  t.deepEqual(mistakesIn(options), []);
-  set(options, "hosts[4].failureDomain", "rack1");
-  t.deepEqual(resolveSource(withFiles(BUILT_IN, options), { project, stack: "dev" }).warnings, [
-    "openstack-ha:hosts[4].failureDomain: 3 of 5 controllers are in rack1. If it fails, no majority is left. " +
-      "Fix: place at most 2 in one failure domain. If there is only one, set it for all hosts",
-  ]);
 });
 
 test("the machine that runs the lab may be a network's router", (t) => {

@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { mock } from "node:test";
 import test from "ava";
 import type { Judged } from "../../components/core/rule";
-import { RULES, rulesOf, violations } from "../../components/guards/rules";
+import { findings, RULES, rulesOf, violations } from "../../components/guards/rules";
 import { PUBLIC_CERTIFICATE, STACKS_CERTIFICATE } from "../../components/ha/haproxy/tls";
 import { tlsKey } from "../../components/secrets";
 import { issued } from "../../components/secrets/x509";
@@ -111,14 +111,54 @@ test("a stack can say none, and with safeDefaults it has to say something", (t) 
   t.deepEqual([true, false].map(severities), [["mandatory"], ["advisory"]]);
 });
 
+test("five controllers outlive the loss of a rack of two, not of three", (t) => {
+  const messages = (racks: string): string[] => {
+    const hosts = racks.split(" ").map((failureDomain, i) => ({
+      name: `c${i}`,
+      roles: ["controller"] as const,
+      failureDomain,
+    }));
+    return violations({ ...dev, hosts })
+      .filter(({ rule }) => rule.name === "controllers-spread")
+      .map(({ message }) => message);
+  };
+  t.deepEqual(messages("a a b b c"), []);
+  t.deepEqual(messages("a a a a a"), []);
+  t.deepEqual(messages("a a b b a"), [
+    "failure domain a: expected at most 2 of 5 controllers, got c0, c1, c4. Fix: place the controllers in three failure domains. Or add controllers-spread to acceptedRisks",
+  ]);
+});
+
+test("a site accepts advice by name, and nothing else", (t) => {
+  const found = (...acceptedRisks: string[]): ReturnType<typeof findings> =>
+    findings(
+      parsedCloud({ ...careful, acceptedRisks, safeDefaults: true }, "production"),
+      together("ctl1", "ctl2"),
+    );
+  t.is(found().advisory.length, 3);
+  t.regex(
+    found("controllers-spread", " copies-spread").advisory.join(),
+    /^[^:]+: [^:]+monitors[^:]+: [^:]+$/,
+  );
+  t.deepEqual(found("controllers-spread", "copies-spread", "monitors-spread"), {
+    advisory: [],
+    mandatory: [],
+  });
+  t.deepEqual(found("monitor-spread", "backups-or-none").mandatory, [
+    "acceptedRisks: expected an advisory rule, got monitor-spread. Fix: did you mean monitors-spread?",
+    "acceptedRisks: expected an advisory rule, got backups-or-none, which is mandatory. Fix: remove it, and follow the rule",
+  ]);
+});
+
 const BROKEN: Readonly<Record<string, () => Judged>> = {
   "three-controllers": () => ({
     ...withCertificate(selfSigned(90)),
     hosts: dev.hosts.filter(({ name }) => !["ctl2", "ctl3"].includes(name)),
   }),
   "ceph-two-at-least": () => withParams({ min_size: 1, size: 2 }),
-  "monitors-spread copies-spread": () => together("ctl1", "ctl2"),
-  "monitors-spread copies-spread gateways-spread": () => together("ctl1", "ctl2", "ctl3"),
+  "controllers-spread monitors-spread copies-spread": () => together("ctl1", "ctl2"),
+  "controllers-spread monitors-spread copies-spread gateways-spread": () =>
+    together("ctl1", "ctl2", "ctl3"),
   "tls-outside-the-lab": () => ({ ...dev, lab: false }),
   "tls-for-keystone-alone": () => ({ ...dev, lab: false, hosts: dev.hosts.slice(0, 3) }),
   "backups-or-none": () => withOptions({ backup: undefined }),

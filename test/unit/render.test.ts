@@ -68,6 +68,7 @@ test("the cloud of five sets every option there is, and none to its default", (t
       "backend",
       "safeDefaults",
       "consent",
+      "acceptedRisks",
       "highAvailability",
       "tls.acme.directory",
       "tls.acme.dns",

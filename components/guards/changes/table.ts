@@ -143,7 +143,7 @@ export const MEANINGS: Meanings = {
   ...guarded("release finalRelease", "releases.md"),
   ...restarts("highAvailability timeFactor site"),
   ...needsConsent("safeDefaults", "the cloud may lose its alerts, and the rules for new clouds no longer apply", switchedOff),
-  ...harmless("consent"),
+  ...harmless("consent acceptedRisks"),
   networks: {
     management: { ...network, ...refused("cidr", "the clusters know their members by address") },
     tunnel: {
