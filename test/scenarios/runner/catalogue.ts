@@ -118,9 +118,9 @@ type Name = keyof typeof DECLARED;
 /** Every new lab begins with the first, and every run that keeps no lab ends with the last. */
 export const [FIRST, LAST] = ["first-up", "destroy"];
 
-const CI: Name[] = ["server", "roles", "change", "secrets", "sockets", "power-cut"];
+const CI: Name[] = ["roles", "secrets", "sockets", "power-cut"];
 // prettier-ignore
-const CLOUD: Name[] = [...CI, "hosts", "drain", "snapshot", "dashboard", "commands", "reach", "tempest", "migration-cut", "launch"];
+const CLOUD: Name[] = [...CI, "server", "change", "hosts", "drain", "snapshot", "dashboard", "commands", "reach", "tempest", "migration-cut", "launch"];
 
 // prettier-ignore
 export const LISTS: Readonly<Record<string, readonly string[]>> = {
