@@ -20,7 +20,7 @@ export function domainsSection(cloud: Cloud): string {
   return [
     `<details><summary>${
       fatal.length > 0
-        ? `The cloud doesn't survive the loss of ${fatal.length > 1 ? "any of " : ""}${names(fatal, html)}`
+        ? `Failure domains that the cloud can't do without: ${names(fatal, html)}`
         : "The cloud survives the loss of any one failure domain"
     }</summary>`,
     table(

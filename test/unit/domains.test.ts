@@ -104,7 +104,7 @@ test("the report has a row for all domains that are alike, and names the fatal o
     text("a b c"),
     /survives the loss of any one failure domain.*\n\| `a`, `b`, `c` \| servers/s,
   );
-  t.regex(text("a a b"), /doesn't survive the loss of a<.*\n\| `a` \| the APIs.*\n\| `b` \|/s);
+  t.regex(text("a a b"), /can't do without: a<.*\n\| `a` \| the APIs.*\n\| `b` \|/s);
 });
 
 test("explain knows a failure domain", (t) => {
