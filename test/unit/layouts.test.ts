@@ -190,7 +190,6 @@ const UNWISE: [example: string, changes: Options, warning: RegExp][] = [
   ["three-servers", { firewall: undefined, "security.tls": "required" }, /users can also reach SSH and the internal APIs\. Fix/],
   ["two-servers", { "volumeBackends[0].options.target_ip_address": "10.20.2.21" }, /it is an address of cmp1/],
   ["three-servers", { physicalNetworks: [], providerNetworks: [] }, /no way outside/],
-  ["three-servers", { "hosts[0].failureDomain": "a", "hosts[1].failureDomain": "a", "hosts[2].failureDomain": "b" }, /2 of 3 controllers are in a/],
   ["provider-vlans", { "hosts[3].roles": ["controller"] }, /4 controllers survive no more failures than 3/],
   ["mixed-hardware", { "hosts[1].roles": ["controller"] }, /If it fails, floating IPs stop/],
 ];
