@@ -1,7 +1,7 @@
 import { type Cloud, type HostConfig, hostsWith } from "../components/config";
 import { isLvm } from "../components/config/backends";
 import { hasCompute } from "../components/config/layout";
-import { disksOf } from "../components/openstack/nova-compute/disks";
+import { disksByHost } from "../components/openstack/nova-compute/disks";
 import { monitors, storingHosts } from "../components/shared/ceph-client/ceph-client";
 import { plural } from "../components/util/text";
 
@@ -77,7 +77,8 @@ function ofServers(cloud: Cloud, count: Count, canStart: boolean): Effects {
   const all = hostsWith(cloud, "compute");
   const { gone } = count(all);
   if (gone === 0) return {};
-  const local = count(all.filter((host) => !disksOf(cloud, host).startsWith("rbd:"))).gone;
+  const disks = disksByHost(cloud);
+  const local = count(all.filter(({ name }) => !disks[name]!.startsWith("rbd:"))).gone;
   const move =
     canStart &&
     cloud.instanceHa.enabled &&
