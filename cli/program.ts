@@ -433,6 +433,12 @@ const lab = group("lab", "the hosts of a lab");
 command("power", "cut a host's power, or restore it. Fencing may restore it too", lab)
   .addArgument(new Argument("<state>").choices(["on", "off"]))
   .argument("<host>");
+command("room", "cut the power of a failure domain with its BMCs, or restore it", lab)
+  .addArgument(new Argument("<state>").choices(["on", "off"]))
+  .argument("<domain>");
+command("link", "cut a failure domain off from another, or from everything. `on` mends it", lab)
+  .addArgument(new Argument("<state>").choices(["on", "off"]))
+  .argument("[domains...]");
 command("resume", "start all hosts after this machine was restarted", lab);
 command("prune", "remove the old images that no lab on this machine uses", lab);
 

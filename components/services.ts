@@ -7,7 +7,9 @@ import { haproxy } from "./ha/haproxy/haproxy";
 import { options as haproxyOptions } from "./ha/haproxy/options";
 import { options as pacemakerOptions } from "./ha/pacemaker/options";
 import { pacemaker } from "./ha/pacemaker/pacemaker";
+import { qdevice } from "./ha/qdevice/qdevice";
 import { tlsProxy } from "./ha/tls-proxy/tls-proxy";
+import { witness } from "./ha/witness/witness";
 import { base } from "./hosts/base/base";
 import { watchdog } from "./hosts/watchdog/watchdog";
 import { barbican } from "./openstack/barbican/barbican";
@@ -48,6 +50,7 @@ import { options as novaOptions } from "./openstack/nova/options";
 import { objectStorage } from "./openstack/object-storage/object-storage";
 import { options as objectStorageOptions } from "./openstack/object-storage/options";
 import { amphora } from "./openstack/octavia/amphora/amphora";
+import { amphoraRooms } from "./openstack/octavia/amphora/rooms";
 import { octavia } from "./openstack/octavia/octavia";
 import { options as octaviaOptions } from "./openstack/octavia/options";
 import { openid } from "./openstack/openid/openid";
@@ -56,6 +59,8 @@ import { controllerChassis, ovnChassis } from "./openstack/ovn-chassis/ovn-chass
 import { ovn } from "./openstack/ovn/ovn";
 import { options as placementOptions } from "./openstack/placement/options";
 import { placement } from "./openstack/placement/placement";
+import { options as selfFencingOptions } from "./openstack/self-fencing/options";
+import { selfFencing } from "./openstack/self-fencing/self-fencing";
 import { unfinished } from "./openstack/unfinished/unfinished";
 import { auditTrail } from "./operations/audit-trail/audit-trail";
 import { options as auditOptions } from "./operations/audit-trail/options";
@@ -81,6 +86,7 @@ import { options as undeleteOptions } from "./operations/undelete/options";
 import { undelete } from "./operations/undelete/undelete";
 import { options as updatesOptions } from "./operations/updates/options";
 import { updates } from "./operations/updates/updates";
+import { arbitrator } from "./shared/arbitrator/arbitrator";
 import { cephClient } from "./shared/ceph-client/ceph-client";
 import { cephMds } from "./shared/ceph-mds/ceph-mds";
 import { ceph } from "./shared/ceph/ceph";
@@ -98,11 +104,14 @@ import { rabbitmq } from "./shared/rabbitmq/rabbitmq";
 const ALL = {
   base,
   watchdog,
+  witness,
   pacemaker,
+  qdevice,
   "tls-proxy": tlsProxy,
   haproxy,
   "after-fencing": afterFencing,
   mariadb,
+  arbitrator,
   rabbitmq,
   memcached,
   acme,
@@ -128,6 +137,7 @@ const ALL = {
   "object-storage": objectStorage,
   octavia,
   amphora,
+  "amphora-rooms": amphoraRooms,
   bind,
   designate,
   manila,
@@ -136,6 +146,7 @@ const ALL = {
   horizon,
   "nova-compute": novaCompute,
   "instance-ha": instanceHa,
+  "self-fencing": selfFencing,
   "neutron-metadata": neutronMetadata,
   housekeeping,
   time,
@@ -183,6 +194,7 @@ const OPTIONS = {
   horizon: horizonOptions,
   "nova-compute": novaComputeOptions,
   "instance-ha": instanceHaOptions,
+  "self-fencing": selfFencingOptions,
   "neutron-metadata": neutronMetadataOptions,
   housekeeping: housekeepingOptions,
   time: timeOptions,

@@ -1,5 +1,6 @@
 import { type Cloud, type HostConfig, hostsWith } from "../components/config";
 import { isLvm } from "../components/config/backends";
+import { COPIES_IN_A_ROOM, hasWitness, spreadOver, voters } from "../components/config/rooms";
 import { hasCompute } from "../components/config/layout";
 import { disksByHost } from "../components/openstack/nova-compute/disks";
 import { monitors, storingHosts } from "../components/shared/ceph-client/ceph-client";
@@ -27,7 +28,8 @@ type Count = (hosts: readonly HostConfig[]) => Readonly<Record<"gone" | "left", 
 function ofControllers(cloud: Cloud, count: Count): Effects {
   const { gone, left } = count(hostsWith(cloud, "controller"));
   if (gone === 0) return {};
-  if (left > gone) return { pauses: ["the APIs"] };
+  const votes = count(voters(cloud));
+  if (votes.left > votes.gone) return { pauses: ["the APIs"] };
   const stops = [`the APIs, because it has ${gone} of ${plural(gone + left, "controller")}`];
   if (left > 0) {
     if (cloud.fencing.method === "sbd") stops.push("the other controllers, which SBD resets");
@@ -46,7 +48,8 @@ function ofCeph({ ceph, hosts }: Cloud, count: Count): Effects {
   const { gone } = count(storingHosts(hosts));
   if (gone === 0) return {};
   const votes = count(monitors(hosts));
-  const copies = Math.min(gone, ceph.failureDomain === "rack" ? 1 : ceph.replicas);
+  const most = { host: ceph.replicas, rack: 1, room: COPIES_IN_A_ROOM };
+  const copies = Math.min(gone, most[spreadOver({ ceph, hosts })]);
   const reasons = [
     ...(votes.left > votes.gone
       ? []
@@ -84,9 +87,11 @@ function ofServers(cloud: Cloud, count: Count, canStart: boolean): Effects {
     cloud.instanceHa.enabled &&
     count(all.filter(({ state }) => state === "active")).left > 0 &&
     // With more, instance-ha.py suspects the network.
-    gone <= Math.max(1, all.length / 2);
+    (hasWitness(cloud) || gone <= Math.max(1, all.length / 2));
   const fate = move
-    ? `They start elsewhere once their hosts are fenced${local > 0 ? ", unless they have a local disk" : ""}`
+    ? hasWitness(cloud)
+      ? "They start in the other room, unless they have a disk outside of Ceph or asked for this room's zone"
+      : `They start elsewhere once their hosts are fenced${local > 0 ? ", unless they have a local disk" : ""}`
     : "They don't start elsewhere by themselves";
   return {
     stops: [

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import { OpenStack } from "../../components/access/openstack";
 import { needHostFiles } from "../../components/access/ssh";
 import type { Cloud } from "../../components/config";
+import { hasWitness } from "../../components/config/rooms";
 import { hasCompute } from "../../components/core/catalogue";
 import { cloudHealth } from "../../components/guards/health";
 import { needHealth } from "../../components/procedures/reboot";
@@ -42,8 +43,13 @@ export async function run(
   const trials = parts
     .filter((each) => named.length === 0 || named.includes(each))
     .flatMap((each) => PARTS[each]!(cloud));
+  if (trials.length === 0)
+    throw new Error(
+      `${named.join(" and ")}: expected a cloud in two rooms, got one without a witness. Fix: see docs/two-rooms.md`,
+    );
   needHealth(cloud, "before a drill", await cloudHealth(cloud));
-  if (trials.some(cutsPower) && !(await mayCutPower(cloud, drill, options))) return FOUND_PROBLEM;
+  if (trials.some(({ cutsPower }) => cutsPower) && !(await mayCutPower(cloud, drill, options)))
+    return FOUND_PROBLEM;
 
   const began = new Date();
   const file = options.output ?? `drill-${stack.name}-${began.toISOString().slice(0, 10)}.md`;
@@ -59,14 +65,11 @@ export async function run(
     drill.say(`${result.outcome}: ${result.detail}`);
     write();
     // Another power cut could take the majority.
-    if (result.outcome === "failed" && cutsPower(trial)) break;
+    if (result.outcome === "failed" && trial.cutsPower) break;
   }
   console.log(`wrote ${file}`);
   return results.every(isGood) ? 0 : FOUND_PROBLEM;
 }
-
-const cutsPower = ({ run: work, title }: Trial): boolean =>
-  work !== undefined && title.startsWith("Fence");
 
 async function mayCutPower(
   cloud: Cloud,
@@ -86,12 +89,17 @@ async function mayCutPower(
       !(project === api!.projectId && name.startsWith("openstack-ha-drill-")),
   );
   if (servers.length > 0 && !withTenants) {
-    const found = `the cloud has ${plural(servers.length, "server")} (VMs), and those on a controller would lose power`;
+    const found = `the cloud has ${plural(servers.length, "server")} (VMs), and those ${hasWitness(cloud) ? "in either room" : "on a controller"} would lose power`;
     if (yes || !process.stdin.isTTY)
       throw new Error(`${found}. Fix: if their owners accept that, add --with-tenants`);
     return ask(`${found}. To go on, type ${cloud.stack}:`, new RegExp(`^${cloud.stack}$`));
   }
-  return yes ?? confirm("The drill cuts the power of each controller, one at a time. Go on?");
+  return (
+    yes ??
+    confirm(
+      `The drill cuts the power of each controller${hasWitness(cloud) ? " and room" : ""}, one at a time. Go on?`,
+    )
+  );
 }
 
 async function attempt(

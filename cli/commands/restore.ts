@@ -1,10 +1,11 @@
 import * as fs from "node:fs";
+import { voters } from "../../components/config/rooms";
 import { writeCredentials } from "../../components/access/credentials";
 import { restoreOf, tagOf } from "../../components/config/restore";
 import { hasCompute } from "../../components/core/catalogue";
 import { Repository } from "../../components/operations/backup/client";
 import { needHostFiles, sshConfig } from "../../components/access/ssh";
-import { type Cloud, hostsWith } from "../../components/config";
+import type { Cloud } from "../../components/config";
 import { pulumi } from "../../components/core/pulumi";
 import { readState } from "../../components/core/state";
 import { isOlder } from "../../components/migration/state";
@@ -74,7 +75,8 @@ export async function run(
   const { id, time } = snapshot;
   console.log(`Reading the backup ${id.slice(0, 8)} of ${time}`);
   await checkBackup(cloud, repository, snapshot);
-  const controllers = hostsWith(cloud, "controller");
+  // The witness's copies of RabbitMQ and OVN would not fit the new clusters.
+  const controllers = voters(cloud);
   const objections = await restoreObjections(cloud, controllers);
   if (objections.length > 0)
     throw new Error(

@@ -70,7 +70,7 @@ function firstHostAlone(text: string): string {
 
   hosts.items = [first];
   // Its volumes are in Ceph.
-  const all = roles.filter((role) => role !== "volume");
+  const all = roles.filter((role) => role !== "volume" && role !== "witness");
   first.set("roles", document.createNode(all, { flow: true }));
   first.delete("bmc");
 

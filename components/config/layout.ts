@@ -108,6 +108,7 @@ const PURPOSES: Readonly<Record<Role, readonly NetworkName[]>> = {
   network: ["management", "tunnel"],
   storage: ["management", "storage", "replication"],
   volume: ["management", "storage"],
+  witness: ["management", "storage"],
 };
 
 /** Controllers alone are an identity service; with compute hosts it is a cloud. */

@@ -1,4 +1,5 @@
 import type { Cloud, NetworkName } from "./cloud";
+import { isVoter } from "./rooms";
 import { formatAddress } from "./network";
 import { checkNames, type Candidate, type Report } from "./rules";
 import { type Settings } from "./schema";
@@ -99,7 +100,7 @@ function checkPlaces(
   report: Report,
 ): void {
   const at = new Map<HypervisorSettings, number>();
-  const controllers = hosts.filter(({ roles }) => roles.includes("controller")).length;
+  const controllers = hosts.filter(isVoter).length;
   const most = Math.floor((controllers - 1) / 2);
   for (const { index, name, failureDomain, roles } of hosts) {
     const domain = failureDomain ?? name;
@@ -110,7 +111,7 @@ function checkPlaces(
         `no hypervisor has the failure domain ${domain}`,
         "add it to libvirt.hypervisors[…].failureDomains, or choose another here",
       );
-    } else if (roles.includes("controller")) {
+    } else if (isVoter({ roles })) {
       const there = (at.get(place) ?? 0) + 1;
       at.set(place, there);
       if (controllers > 1 && there === most + 1) {

@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import { withRooms } from "./rooms";
 import type { Catalogue } from "./catalogue";
 import type {
   Bmc,
@@ -91,7 +92,7 @@ export function resolveSource(
   }
   const { options, none } = splitNone(given);
   const current = withSafeDefaults(withDefaults(options, firstValues));
-  const raw = withFewerCopies(withControllerSize(withLabDefaults(current)));
+  const raw = withFewerCopies(withControllerSize(withLabDefaults(withRooms(current))));
   const result = configSchema(catalogue).safeParse(raw, { reportInput: true });
   const rules = checkSemantics({ ...soundParts(catalogue, raw), catalogue, texts });
   const mistakes = [

@@ -1,4 +1,5 @@
 import type { Cloud } from "./cloud";
+import { isVoter } from "./rooms";
 
 /**
  * The backup that the controllers begin with. As soon as one of them is replaced alone or added, there is none: it copies from the
@@ -9,9 +10,7 @@ export function restoreOf({
   hosts,
 }: Pick<Cloud, "backup" | "hosts">): NonNullable<Cloud["backup"]>["restore"] {
   const restore = backup?.restore;
-  const applies = hosts.every(
-    ({ rebuild, roles }) => !roles.includes("controller") || rebuild === restore?.rebuild,
-  );
+  const applies = hosts.filter(isVoter).every(({ rebuild }) => rebuild === restore?.rebuild);
   return applies ? restore : undefined;
 }
 

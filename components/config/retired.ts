@@ -9,7 +9,7 @@ interface WithRoles {
 }
 
 /** The roles whose services a guard takes off the host before the steps. The steps of the others empty it. */
-export const DEPARTING: readonly Role[] = ["controller", "network", "volume"];
+export const DEPARTING: readonly Role[] = ["controller", "network", "volume", "witness"];
 
 /** The host as the plan has it. */
 export function withoutRetired({ retired = [], ...host }: HostSettings): HostSettings {

@@ -39,7 +39,7 @@ import { valueAt } from "./tree";
  * here, and editors show the descriptions.
  */
 
-export const roles = ["controller", "compute", "network", "storage", "volume"] as const;
+export const roles = ["controller", "compute", "network", "storage", "volume", "witness"] as const;
 export const networkNames = [
   "management",
   "tunnel",
@@ -199,7 +199,9 @@ const host = z.strictObject({
     .optional(),
   availabilityZone: label("availability zone")
     .max(63)
-    .describe("Of a compute host. Users can choose a zone for a server. Default nova.")
+    .describe(
+      "Of a compute host. Users can choose a zone for a server. Default nova. With a witness, its room.",
+    )
     .optional(),
   groups: z
     .array(groupName)
@@ -469,6 +471,7 @@ const libvirt = z
         network: size("network", 2, 1024, 20),
         storage: size("storage", 2, 4096, 20),
         volume: size("volume", 2, 2048, 20),
+        witness: size("witness", 2, 3072, 20),
       })
       .describe(
         "A host with several roles gets the sum of their memoryMiB, and the largest vcpus and diskGiB.",
@@ -710,7 +713,7 @@ const schemaOf = (catalogue: Catalogue) =>
       .optional(),
     hosts: z.array(host).meta({
       description:
-        "The hosts: an odd number of controllers, at least three for high availability, and others with further roles.",
+        "The hosts: an odd number of controllers, at least three for high availability, or an even number with a witness, and others with further roles.",
       examples: [[{ name: "ctl1", roles: ["controller"], id: 11 }]],
     }),
     lab: lab.prefault({}),

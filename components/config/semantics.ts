@@ -1,4 +1,5 @@
 import { checkAddresses, checkNetworks } from "./addresses";
+import { checkRooms, hasWitness, isVoter } from "./rooms";
 import { checkAmphora } from "./amphora";
 import type { Role } from "./cloud";
 import { chooseAmong, type Mistake } from "./errors";
@@ -43,6 +44,7 @@ export function checkSemantics(candidate: Candidate): Record<"mistakes" | "warni
   checkAddresses(candidate, cidrs, duplicates, report);
   checkProviders(candidate, report, warn);
   checkControllers(candidate, report, warn);
+  checkRooms(candidate, report, warn);
   checkRoles(candidate, report, warn);
   checkDrained(candidate, report);
   checkAbsent(candidate, report);
@@ -133,8 +135,9 @@ function checkControllers(
   if (!allHosts) {
     return;
   }
-  const controllers = hosts.filter(({ roles }) => roles.includes("controller"));
-  const count = controllers.length;
+  const count = hosts.filter(isVoter).length;
+  // checkRooms has its own words for too few, and for an even number.
+  if (hasWitness({ hosts }) && count <= MOST_CONTROLLERS) return;
   if (count < 3 && !mustSurviveLoss(settings)) {
     if (count !== 1)
       report(
@@ -164,7 +167,7 @@ function checkControllers(
     warn(
       "hosts",
       `${count} controllers survive no more failures than ${count - 1}`,
-      `use ${count - 1} or ${count + 1}`,
+      `use ${count - 1} or ${count + 1}. For two rooms, see docs/two-rooms.md`,
     );
   }
 }
@@ -239,7 +242,7 @@ function checkDrained({ hosts, allHosts }: Candidate, report: Report): void {
 
 function checkAbsent({ hosts }: Candidate, report: Report): void {
   for (const role of ["controller", "storage"] as const) {
-    const all = hosts.filter(({ roles }) => roles.includes(role));
+    const all = hosts.filter(({ roles }) => roles.includes(role) || roles.includes("witness"));
     const left = all.filter(({ state }) => state !== "absent");
     if (2 * left.length <= all.length && left.length < all.length) {
       report(

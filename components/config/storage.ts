@@ -8,6 +8,8 @@ export function checkPlacement(
   const all = hosts.filter(({ roles }) => roles.includes("storage"));
   // Other rules report too few hosts, and a drained host with other roles.
   if (!ceph || !allHosts || all.length < ceph.replicas) return;
+  // checkRooms counts them for each room.
+  if (hosts.some(({ roles }) => roles.includes("witness"))) return;
   const drained = all.filter(leavesCeph);
   const left = all.filter((host) => !drained.includes(host));
   const active = left.filter(({ state }) => state !== "absent").length;
@@ -26,7 +28,7 @@ export function checkPlacement(
     report(
       "ceph.failureDomain",
       `${ceph.replicas} copies need storage hosts in ${ceph.replicas} failure domains, and they are in ${[...racks].join(", ")}`,
-      "add a storage host in another one, or use host",
+      "add a storage host in another one, or use host. For two rooms, see docs/two-rooms.md",
     );
   }
 }

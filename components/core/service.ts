@@ -120,6 +120,12 @@ export const udp = (port: number, purpose: string, protection: Protection): Port
   purpose,
 });
 
+/** A port of a cluster in which the witness votes. */
+export const ofVoters = (port: Port): Port => ({
+  ...port,
+  from: port.from === "all" ? "all" : [...(port.from ?? ["controller"]), "witness"],
+});
+
 /** What a changed file restarts or reloads, and who notices. Reports, `explain` and docs/order.md show it. */
 export interface Impact {
   /** The step that does it. Default start. */

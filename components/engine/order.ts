@@ -1,4 +1,5 @@
 import { presentHosts } from "../config";
+import { isWitness } from "../config/rooms";
 import { type Purposes, service, servicesIn } from "../core/catalogue";
 import type { Context } from "../core/context";
 import { hostsRunning } from "../core/runs-on";
@@ -180,7 +181,11 @@ export class Order {
       stage === "start" && this.moves.hasTrial(entry)
         ? hosts.find((host) => !bundleOf(entry, stage, host))
         : undefined;
-    const last = (host: Host): boolean => (trial ? host !== trial : (plan.last?.(host) ?? false));
+    // The witness has no Pacemaker, which lends the others the lock for their restarts.
+    const waits = (host: Host): boolean =>
+      isWitness(host) && entry.mode !== "per host" && (stage === "bootstrap" || stage === "start");
+    const last = (host: Host): boolean =>
+      trial ? host !== trial : waits(host) || (plan.last?.(host) ?? false);
     for (const host of hosts) if (!last(host)) add(host, []);
     const others = [...steps.values()];
     for (const host of hosts) if (last(host)) add(host, others);

@@ -1,4 +1,5 @@
 import { type Cloud, presentHosts } from "../config";
+import { isVoter } from "../config/rooms";
 import { cloudHealth, problems } from "./health";
 import { askAny, BY_MAJORITY, type Departure, nodeState } from "./host-life";
 import { quoted, some } from "../util/text";
@@ -8,14 +9,14 @@ export async function departureObjections(
   cloud: Cloud,
   departing: readonly Departure[],
 ): Promise<string[]> {
-  const leaving = departing.filter(({ roles }) => roles.includes("controller"));
+  const leaving = departing.filter(isVoter);
   const volumes = await volumesLeft(cloud, departing);
   if (leaving.length === 0 || volumes.length > 0) return volumes;
   const health = await cloudHealth(cloud, ({ service }) => BY_MAJORITY.includes(service));
   const wrong = problems(health).map((each) => `${each}. Fix: repair that first`);
   for (const { name } of leaving
     .map(({ host }) => host)
-    .filter(({ state }) => state === "absent")) {
+    .filter((host) => host.state === "absent" && !host.retired?.includes("witness"))) {
     const state = await nodeState(presentHosts(cloud.hosts), cloud.stack, name);
     if (state !== "offline")
       wrong.push(

@@ -1,4 +1,5 @@
 import { XMLParser } from "fast-xml-parser";
+import { isVoter, isWitness } from "../config/rooms";
 import { restoreOf } from "../config/restore";
 import { hostOfMember, MEMBER, type MemberRecord, rackOf } from "../hosts/members";
 import type { Cloud, HostConfig } from "../config";
@@ -38,9 +39,15 @@ export interface Departure {
 }
 
 /** Roles whose hosts decide by majority, or hold what others need. */
-const COUNTED = ["controller", "storage"] as const;
+const COUNTED = ["controller", "storage", "witness"] as const;
 /** Services that need a majority of the controllers. */
-export const BY_MAJORITY: readonly string[] = ["pacemaker", "mariadb", "rabbitmq", "ovn"];
+export const BY_MAJORITY: readonly string[] = [
+  "pacemaker",
+  "mariadb",
+  "arbitrator",
+  "rabbitmq",
+  "ovn",
+];
 
 const JOINS = ". It joins the clusters of the others";
 
@@ -124,9 +131,16 @@ export function hostLife(
           `${host.name} gives up ${disk}: Ceph copies its data to other disks, then removes its OSD`,
         );
   }
+  // The zones' defaults change with the witness, which nobody may have meant.
+  const changesLayout = known.some(isWitness) !== hosts.some(isWitness);
   for (const { availabilityZone: zone, name } of hosts) {
     const former = before.get(name);
-    if (former?.roles.includes("compute") && former.availabilityZone !== zone)
+    if (!former?.roles.includes("compute") || former.availabilityZone === zone) continue;
+    if (changesLayout)
+      refusals.push(
+        `hosts: ${name} would move to the availability zone ${zone ?? DEFAULT_ZONE}, which Nova refuses for a host with servers (VMs). Fix: set its availabilityZone to ${former.availabilityZone ?? DEFAULT_ZONE}, and change that later`,
+      );
+    else
       lines.push(
         `${name} moves to the availability zone ${zone ?? DEFAULT_ZONE}: it has to be drained, or have no servers (VMs)`,
       );
@@ -188,15 +202,17 @@ export function hostLife(
     const moves = roles.map((role) =>
       role === "controller"
         ? `it leaves the clusters of ${others(host, role)}, and its copy of the databases is deleted`
-        : role === "volume"
-          ? "its volume service stops, and it must have no volumes left"
-          : `its routers and floating IPs move to ${others(host, role) || "no host"}`,
+        : role === "witness"
+          ? `it leaves the clusters of ${others(host, "controller")}, and the cloud stops with either room`
+          : role === "volume"
+            ? "its volume service stops, and it must have no volumes left"
+            : `its routers and floating IPs move to ${others(host, role) || "no host"}`,
     );
     lines.push(`${host.name} gives up the role ${roles.join(", ")}: ${moves.join("; ")}`);
   }
   refusals.push(...departureRefusals(known, hosts, departing, rebuilt));
   const restore = restoreOf({ backup, hosts });
-  const restored = rebuilt.filter(({ roles }) => restore && roles.includes("controller"));
+  const restored = rebuilt.filter((host) => restore && isVoter(host));
   for (const { name } of restored)
     lines.push(
       `${name} is reinstalled from the backup ${restore!.id.slice(0, 8)}: the cloud forgets what is younger`,
@@ -205,10 +221,11 @@ export function hostLife(
     const parts = [`${host.name} is reinstalled: the data on its system disk is lost`];
     if (isOnlyController({ hosts }, host)) {
       parts.push("it is the only controller, so OpenStack's databases are lost too");
-    } else if (host.roles.includes("controller")) {
-      const all = hosts.filter(({ roles }) => roles.includes("controller")).length;
+    } else if (isVoter(host)) {
+      const all = hosts.filter(isVoter).length;
+      const left = [others(host, "controller"), others(host, "witness")].filter(Boolean).join(", ");
       parts.push(
-        `quorum: ${all - 1} of ${all} controllers are left until it is back (${others(host, "controller")}), and ${spare(all - 1, all)}`,
+        `quorum: ${all - 1} of ${all} ${hosts.some(isWitness) ? "votes" : "controllers"} are left until it is back (${left}), and ${spare(all - 1, all)}`,
       );
     }
     if (host.roles.includes("storage"))
@@ -244,7 +261,7 @@ export function hostLife(
   if (restored.length > 0) return { lines, refusals, rebuilt, restored, departing };
   const changing = [...rebuilt, ...added].filter(isCounted).map(({ name }) => name);
   // Storage hosts keep their data, so several may be reinstalled: storage-life.ts asks Ceph.
-  const controllers = rebuilt.filter(({ roles }) => roles.includes("controller"));
+  const controllers = rebuilt.filter(isVoter);
   if (controllers.length > 1 || (rebuilt.some(isCounted) && added.some(isCounted)))
     refusals.push(
       `${changing.join(" and ")} can't be reinstalled or added at the same time: the cloud could lose its majority, or the last copy of data. Fix: do one, wait until \`./cloud status\` is healthy, then the next`,
@@ -266,11 +283,11 @@ function departureRefusals(
   departing: readonly Departure[],
   rebuilt: readonly HostConfig[],
 ): string[] {
-  const leaving = departing.filter(({ roles }) => roles.includes("controller"));
+  const leaving = departing.filter(isVoter);
   if (leaving.length === 0) return [];
   const names = leaving.map(({ host }) => host.name).join(" and ");
-  const former = known.filter(({ roles }) => roles.includes("controller"));
-  const planned = hosts.filter(({ roles }) => roles.includes("controller"));
+  const former = known.filter(isVoter);
+  const planned = hosts.filter(isVoter);
   const joining = planned.filter(
     (host) => rebuilt.includes(host) || !former.some(({ name }) => name === host.name),
   );
@@ -295,7 +312,7 @@ function spare(left: number, all: number): string {
 export async function objections(cloud: Cloud, host: HostConfig): Promise<string[]> {
   const { stack } = cloud;
   const staying = cloud.hosts.filter(({ name }) => name !== host.name);
-  const counted = host.roles.includes("controller") ? BY_MAJORITY : [];
+  const counted = isVoter(host) ? BY_MAJORITY : [];
   const wrong = (await cloudHealth({ ...cloud, hosts: staying }))
     .filter(({ service, ok }) => counted.includes(service) && !ok)
     .map(

@@ -173,6 +173,8 @@ function ofHost(before: Cloud, was: HostConfig, now: Cloud, host: HostConfig): s
   for (const [role, network] of [
     ["controller", "management"],
     ["storage", "storage"],
+    ["witness", "management"],
+    ["witness", "storage"],
   ] as const) {
     // host-life.ts reports another id.
     if (

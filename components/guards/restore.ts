@@ -1,4 +1,5 @@
 import type { Repository, Snapshot } from "../operations/backup/client";
+import { voters } from "../config/rooms";
 import { isLost, isUnreached, onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
 import { CLOSED, restoreOf } from "../config/restore";
@@ -30,7 +31,7 @@ export async function restoreObjections(
   controllers: readonly HostConfig[],
   tag?: string,
 ): Promise<string[]> {
-  const absent = hostsWith(cloud, "controller").filter(({ state }) => state === "absent");
+  const absent = voters(cloud).filter(({ state }) => state === "absent");
   const others = await Promise.all(
     otherStorageHosts(cloud).map((host) => mapsObjection(cloud, host, tag)),
   );

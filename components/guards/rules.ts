@@ -146,12 +146,15 @@ export const RULES: readonly Rule[] = [
     },
   },
   {
-    ...orAccept("controllers-spread", "place the controllers in three failure domains"),
+    ...orAccept(
+      "controllers-spread",
+      "place the controllers in three failure domains, or in two with a witness (docs/two-rooms.md)",
+    ),
     severity: "advisory",
     demand: "No failure domain has half of the controllers.",
     reason: "If that one fails, the APIs stop, and no server starts elsewhere.",
     find: (plan) => {
-      const controllers = withRole(plan, "controller");
+      const controllers = [...withRole(plan, "controller"), ...withRole(plan, "witness")];
       return crowded(plan, "controllers", controllers, minority(controllers));
     },
   },
@@ -177,7 +180,7 @@ export const RULES: readonly Rule[] = [
     demand: "Ceph keeps taking writes when any one failure domain is lost.",
     reason: "One rack can hold several copies.",
     find: (plan) => {
-      if (ceph(plan)?.failure_domain === "rack") return [];
+      if ((ceph(plan)?.failure_domain ?? "host") !== "host") return [];
       const { min_size: least = 0, size = 0 } = ceph(plan) ?? {};
       return crowded(plan, "storage hosts", withRole(plan, "storage"), size - least);
     },

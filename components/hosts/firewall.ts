@@ -7,7 +7,7 @@ import {
   type Target,
   tcp,
 } from "../core/service";
-import { type Cloud, hostsWith, type NetworkName } from "../config";
+import { type Cloud, hostsWith, type NetworkName, type Role } from "../config";
 import { tenantRanges } from "../config/providers";
 import { contains, isVersion6 } from "../config/spans";
 import { runsOn } from "../core/runs-on";
@@ -209,13 +209,14 @@ function movedPorts(cloud: Cloud, services: Target["services"]): Port[] {
     .map((each) => ({ ...tcp(portAt(cloud, "internal", each), each.name, PROXIED), from: "all" }));
 }
 
+const RARE_ROLES = ["volume", "witness"] as const;
+
 /** Hosts reach the ports that their roles need. Other machines on their networks reach only those that are for all. */
 function byRole(cloud: Cloud, ports: readonly Port[]): string[] {
+  // Few clouds have these roles, and the others need no separate rules for them.
+  const lacking: Role[] = RARE_ROLES.filter((role) => hostsWith(cloud, role).length === 0);
   const rolesOf = ({ from = ["controller"] }: Port): NonNullable<Port["from"]> =>
-    // Few clouds have that role, and the others need no separate rules for it.
-    from === "all" || hostsWith(cloud, "volume").length > 0
-      ? from
-      : from.filter((role) => role !== "volume");
+    from === "all" ? from : from.filter((role) => !lacking.includes(role));
   const numbers = ports
     .filter(({ protocol }) => protocol === "tcp")
     .map(({ last, port }) => (last ? `${port}-${last}` : port));

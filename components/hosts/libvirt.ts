@@ -16,7 +16,7 @@ import { readScript, scriptFile, sortedJson } from "../core/document";
 import { base } from "./base/base";
 import { virshFencing } from "./fencing";
 import { connection, localCommand, NICS, SUITE, createdNics } from "./created";
-import { asRebuilt, type BackendArgs, type Host } from "../core/host";
+import { asRebuilt, type BackendArgs, type Fencing, type Host } from "../core/host";
 import type { Inputs } from "../core/state";
 import { supervised } from "./supervisor";
 import { scriptCommand } from "../util/paths";
@@ -272,7 +272,7 @@ export class Libvirt extends pulumi.ComponentResource {
       up: [boot],
       machine: domain,
       connection: access,
-      fencing: virshFencing(cloud, hypervisor, spec.domain),
+      fencing: hypervisorFencing(cloud, host),
     };
   }
 
@@ -318,6 +318,10 @@ export function hypervisorOf(cloud: Cloud, host: Pick<HostConfig, "failureDomain
 
 /** What is planned of a host, for scripts/vm/host and for reviewers. */
 export type HostSpec = ReturnType<typeof hostSpec>;
+
+export function hypervisorFencing(cloud: Cloud, host: HostConfig): Fencing {
+  return virshFencing(cloud, hypervisorOf(cloud, host), hostSpec({ cloud }, host).domain);
+}
 
 export function hostSpec({ cloud }: { cloud: Cloud }, host: HostConfig) {
   const { sizes, storeDiskGiB, pool } = cloud.libvirt;

@@ -1,4 +1,5 @@
 import { eventually } from "../access/openstack";
+import { voters } from "../config/rooms";
 import { onHost } from "../access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../config";
 import { isOnlyController } from "../config/availability";
@@ -80,7 +81,7 @@ export function needHealth({ stack }: Cloud, when: string, health: readonly Heal
 
 /** An absent controller counts for the majority, and for no check of health. */
 export function needMajority(cloud: Cloud, host: HostConfig): void {
-  const all = hostsWith(cloud, "controller");
+  const all = voters(cloud);
   const left = presentHosts(all).filter((each) => each !== host);
   if (!all.includes(host) || all.length === 1 || 2 * left.length > all.length) return;
   throw new Error(

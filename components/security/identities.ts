@@ -1,4 +1,5 @@
 import type { Cloud, HostConfig } from "../config";
+import { isVoter } from "../config/rooms";
 import { secret } from "../util/render";
 import type { ServiceFiles } from "../core/service";
 import { generationOf, others } from "../secrets/versions";
@@ -75,7 +76,7 @@ export function hostTlsFiles(cloud: Cloud, host: Holder): ServiceFiles {
       ]),
     ),
     ...identityFile(cloud, host, "host"),
-    ...(host.roles.includes("controller") && identityFile(cloud, host, "controller")),
+    ...(isVoter(host) && identityFile(cloud, host, "controller")),
   };
 }
 
@@ -84,7 +85,7 @@ export const tlsSecrets = (cloud: Cloud, host: Holder): string[] =>
   offersTls(cloud)
     ? [
         ...authorities(cloud, "controllers"),
-        identitySecret(host.roles.includes("controller") ? "controller" : "host", host),
+        identitySecret(isVoter(host) ? "controller" : "host", host),
       ]
     : [];
 

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import * as fs from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -45,6 +46,10 @@ interface Special {
   /** A host that is a controller too. */
   readonly controller?: string;
   readonly silentSeconds?: number;
+  /** The hosts of one of two rooms. */
+  readonly room?: readonly string[];
+  /** Where the hosts say whether they are clean. */
+  readonly port?: number;
 }
 
 class Cloud {
@@ -58,7 +63,16 @@ class Cloud {
       ...Object.fromEntries(HOSTS.map((host) => [host, "rbd:vms"])),
       ...special.disks,
     };
-    for (const name of ["bin", "silent", "reports", "broken", "held", "power", "servers"])
+    for (const name of [
+      "bin",
+      "silent",
+      "reports",
+      "broken",
+      "held",
+      "power",
+      "servers",
+      "blocked",
+    ])
       fs.mkdirSync(this.at(name), { recursive: true });
     for (const [name, script] of Object.entries(PROGRAMS))
       fs.writeFileSync(this.at(`bin/${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
@@ -86,13 +100,22 @@ class Cloud {
         ] as const;
       }),
     );
+    const cutOff = {
+      backends: ["ceph"],
+      hosts: Object.fromEntries(
+        HOSTS.map((host, i) => [host, { ask: "127.0.0.1", storage: `192.0.2.${i + 1}` }]),
+      ),
+      port: special.port ?? 0,
+    };
     const witnesses = { gateways: ["cmp1.tunnel", "net1"], monitors: ["mon1", "mon2", "mon3"] };
     this.write(
       "config",
       JSON.stringify({
         cloud: {},
+        cut_off: special.room ? cutOff : null,
         disks,
         hosts,
+        rooms: special.room ? [special.room] : [],
         silent_seconds: special.silentSeconds ?? 8,
         tunnel_network: "tunnel",
         vip: "vip",
@@ -384,4 +407,62 @@ test("a controller that Pacemaker has fenced is evacuated without a wait for its
   t.is(cloud.read("servers/one"), "cmp1");
   cloud.write("fenced", "2000");
   await cloud.becomes("servers/one", "cmp2");
+});
+
+test("a silent room is cut off from Ceph, and comes back only after a clean start", async (t) => {
+  const answers: string[] = [];
+  let state = "running";
+  const host = createServer((socket) => {
+    answers.push(state);
+    socket.end(`${state}\n`);
+  });
+  await new Promise<void>((resolve) => host.listen(0, "127.0.0.1", resolve));
+  t.teardown(() => host.close());
+  const details = {
+    ceph: { attached_volumes: [{ id: "ceph@ceph#ceph" }] },
+    lvm: { attached_volumes: [{ id: "ceph@ceph#ceph" }, { id: "vol1@lvm#lvm" }] },
+    pinned: { zone: "west" },
+  };
+  const room = ["cmp1", "cmp2", "cmp3"];
+  const { port } = host.address() as AddressInfo;
+  const servers = { ceph: "cmp1", lvm: "cmp1", pinned: "cmp1", two: "cmp2" };
+  const cloud = new Cloud(t, servers, { details, port, room });
+  const blocked = () => fs.readdirSync(cloud.at("blocked"));
+  for (const name of room)
+    for (const file of [`${name}.service`, `broken/${name}`, `silent/${name}`]) cloud.write(file);
+  await until("all three cut off", () =>
+    room.every((name) => cloud.read(`${name}.service`).includes(": cut off")),
+  );
+  t.deepEqual(blocked(), ["192.0.2.1", "192.0.2.2", "192.0.2.3"]);
+  for (const name of ["ceph", "two"]) t.regex(cloud.read(`servers/${name}`), /cmp[45]/);
+  t.regex(cloud.said, /server lvm stays: it has a volume outside of Ceph/);
+  t.regex(cloud.said, /server pinned stays: its owner has chosen/);
+
+  for (const name of room) fs.rmSync(cloud.at(`silent/${name}`));
+  const asked = answers.length;
+  await until("more questions", () => answers.length > asked + 12);
+  t.is(blocked().length, 3);
+  t.notRegex(cloud.said, /in service again/);
+  state = "clean";
+  await until("all in service", () => cloud.said.match(/in service again/g)?.length === 3);
+  t.deepEqual(blocked(), []);
+});
+
+test("without Ceph's blocklist, no server of a silent host moves", async (t) => {
+  const cloud = new Cloud(t, { one: "cmp1" }, { room: ["cmp1"] });
+  for (const file of ["no-quorum", "cmp1.service", "broken/cmp1", "silent/cmp1"]) cloud.write(file);
+  await until("a note in Nova", () => cloud.read("cmp1.service").includes("not fenced"));
+  t.is(cloud.read("servers/one"), "cmp1");
+  fs.rmSync(cloud.at("no-quorum"));
+  await cloud.becomes("servers/one", "cmp2");
+});
+
+test("a volume outside of Ceph moves once the BMC has switched the host off", async (t) => {
+  const details = { lvm: { attached_volumes: [{ id: "vol1@lvm#lvm" }] } };
+  const cloud = new Cloud(t, { lvm: "cmp1" }, { details, room: ["cmp1"] });
+  for (const file of ["cmp1.service", "broken/cmp1", "silent/cmp1"]) cloud.write(file);
+  await until("a note in Nova", () => cloud.read("cmp1.service").includes(": cut off"));
+  t.is(cloud.read("servers/lvm"), "cmp1");
+  fs.rmSync(cloud.at("broken/cmp1"));
+  await cloud.becomes("servers/lvm", "cmp2");
 });

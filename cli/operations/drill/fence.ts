@@ -73,7 +73,7 @@ export async function fence({ cloud, login, say }: Drill, host: HostConfig): Pro
 }
 
 /** Begins a login each second, and keeps the longest time between two that worked. */
-class Outage {
+export class Outage {
   seconds = 0;
   private last = Date.now();
   private readonly timer: NodeJS.Timeout;

@@ -4,11 +4,13 @@ import { eventually, type Json, type OpenStack } from "../../../components/acces
 import { onHost } from "../../../components/access/ssh";
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../../components/config";
 import { hasOneController } from "../../../components/config/availability";
+import { hasWitness, roomsOf } from "../../../components/config/rooms";
 import { localUrl } from "../../../components/core/url";
 import { moveServers, type Say } from "../../../components/procedures/nova-host";
 import { ALERTS_PORT } from "../../../components/operations/prometheus/operations";
 import { runJob } from "../backup-job";
 import { fence } from "./fence";
+import { cutLink, nameOf, switchOff } from "./rooms";
 
 /** What `./cloud drill` tries. */
 
@@ -26,6 +28,8 @@ export interface Trial {
   readonly skipped?: string;
   /** What a cloud for production should have. */
   readonly missing?: string;
+  /** Servers (VMs) of users stop for it. */
+  readonly cutsPower?: true;
 }
 
 /** In their order: what harms least comes first. */
@@ -51,12 +55,7 @@ export const PARTS: Readonly<Record<string, (cloud: Cloud) => Trial[]>> = {
     },
   ],
   migrate: (cloud) => {
-    const { enabled, flavors, testImage } = cloud.content;
-    const canBoot = enabled && testImage && flavors.some(({ name }) => name === SMALLEST);
-    const skipped =
-      computes(cloud).length < 2
-        ? "it needs two compute hosts"
-        : !canBoot && `it needs the test image and the flavor ${SMALLEST}`;
+    const skipped = computes(cloud).length < 2 ? "it needs two compute hosts" : cantBoot(cloud);
     return [{ title: "Migrate a server", ...(skipped ? { skipped } : { run: migrate }) }];
   },
   fence: (cloud) =>
@@ -66,9 +65,36 @@ export const PARTS: Readonly<Record<string, (cloud: Cloud) => Trial[]>> = {
           title: `Fence ${host.name}`,
           ...(host.state === "absent"
             ? { missing: "it is absent. Fix: repeat this when it is back" }
-            : { run: (drill: Drill) => fence(drill, host) }),
+            : { cutsPower: true, run: (drill: Drill) => fence(drill, host) }),
         })),
+  link: (cloud) =>
+    hasWitness(cloud) ? [ofRooms(cloud, "Cut the link between the rooms", cutLink)] : [],
+  room: (cloud) =>
+    roomsOf(cloud).map((room) => {
+      const title = `Switch off ${nameOf(room)}`;
+      const manual = room.find(({ bmc }) => !bmc && cloud.backend === "inventory");
+      return manual
+        ? { title, skipped: `${manual.name} has no BMC, so cut the room's power yourself` }
+        : ofRooms(cloud, title, (drill) => switchOff(drill, room));
+    }),
 };
+
+function cantBoot({ content: { enabled, flavors, testImage } }: Cloud): string | undefined {
+  const canBoot = enabled && testImage && flavors.some(({ name }) => name === SMALLEST);
+  return canBoot ? undefined : `it needs the test image and the flavor ${SMALLEST}`;
+}
+
+function ofRooms(cloud: Cloud, title: string, run: NonNullable<Trial["run"]>): Trial {
+  const absent = cloud.hosts.find(({ state }) => state === "absent");
+  if (absent)
+    return { title, missing: `${absent.name} is absent. Fix: repeat this when it is back` };
+  const skipped =
+    new Set(computes(cloud).map(({ failureDomain }) => failureDomain)).size < 2 ||
+    !cloud.instanceHa.enabled
+      ? "it needs instance HA, and a compute host in each room"
+      : cantBoot(cloud);
+  return skipped ? { title, skipped } : { title, cutsPower: true, run };
+}
 
 function computes(cloud: Cloud): HostConfig[] {
   return hostsWith(cloud, "compute").filter(({ state }) => state === "active");

@@ -23,7 +23,7 @@ const check: Check = () => ({ params: { units: [SOCKET] }, verify: "after-fencin
 export const afterFencing: Service = {
   name: "after-fencing",
   layer: "ha",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   when: (cloud) => !hasOneController(cloud),
   mode: "per host",
   manager: "systemd",

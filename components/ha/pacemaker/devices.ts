@@ -1,5 +1,6 @@
 import * as path from "node:path";
-import { type Cloud, hostsWith } from "../../config";
+import { COPIES_IN_A_ROOM, hasWitness } from "../../config/rooms";
+import { type Cloud, hostsWith, type Role } from "../../config";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
 import { type Files, scriptFile } from "../../core/document";
@@ -13,6 +14,9 @@ import { type Attributes, primitive, section } from "./xml";
 /** Pacemaker looks for agents in this folder. */
 const SILENT_AGENT = "/usr/sbin/fence_silent";
 const SILENT = "fence-silent";
+const ROOM = "fence-room";
+/** Several machines and their BMCs are silent together only if their room is lost, so this needs less time than for one. */
+const ROOM_SECONDS = 5;
 /** verify.sh queries the devices in it. */
 export const CHECKED_DEVICES = "/etc/openstack-ha/fence-devices";
 
@@ -21,7 +25,7 @@ export function fenced(cloud: Cloud): Cloud["hosts"] {
   return hasOneController(cloud) || usesSbd(cloud) ? [] : hostsWith(cloud, "controller");
 }
 
-export function devicesXml(cloud: Cloud, controllers: readonly Host[]): string[] {
+export function devicesXml({ cloud, hosts, peers: controllers }: Target): string[] {
   if (fenced(cloud).length === 0) return [];
   // Pacemaker tries again anyway, after the second level.
   const once = { pcmk_off_retries: 1, pcmk_reboot_retries: 1 };
@@ -33,19 +37,39 @@ export function devicesXml(cloud: Cloud, controllers: readonly Host[]): string[]
       ...once,
     });
   });
-  return [...devices, silentDevice(cloud, controllers)];
+  const room = ({ failureDomain }: Host): Host[] => {
+    const there = hosts.filter((each) => each.failureDomain === failureDomain);
+    const having = (role: Role): Host[] => there.filter(({ roles }) => roles.includes(role));
+    return [...having("controller"), ...having("storage").slice(0, COPIES_IN_A_ROOM)];
+  };
+  return [
+    ...devices,
+    silentDevice(cloud, SILENT, cloud.fencing.silenceSeconds, controllers, (host) => [host]),
+    ...(hasWitness(cloud) ? [silentDevice(cloud, ROOM, ROOM_SECONDS, controllers, room)] : []),
+  ];
 }
 
 /** For a controller whose BMC died with it. A BMC that answers has power, so its host may run. */
-function silentDevice(cloud: Cloud, controllers: readonly Host[]): string {
+function silentDevice(
+  cloud: Cloud,
+  id: string,
+  seconds: number,
+  controllers: readonly Host[],
+  silentWith: (controller: Host) => Host[],
+): string {
+  const addressesOf = ({
+    addresses: { api, management, storage },
+    fencing,
+    roles,
+  }: Host): string[] =>
+    [management, storage, roles.includes("controller") ? api : [], fencing?.address ?? []].flat();
   const addresses = controllers.map(
-    ({ addresses: { api, management, storage }, fencing, name }) =>
-      `${name}:${[...new Set([management, storage, api, fencing!.address])].join(",")}`,
+    (host) => `${host.name}:${[...new Set(silentWith(host).flatMap(addressesOf))].join(",")}`,
   );
   const computes = controllers.filter(({ roles }) => roles.includes("compute"));
-  return stonith(cloud, SILENT, path.basename(SILENT_AGENT), {
+  return stonith(cloud, id, path.basename(SILENT_AGENT), {
     pcmk_host_map: addresses.join(";"),
-    seconds: cloud.fencing.silenceSeconds,
+    seconds,
     ...(computes.length > 0 && { with_servers: computes.map(({ name }) => name).join() }),
   });
 }
@@ -61,10 +85,10 @@ function stonith(cloud: Cloud, id: string, agent: string, parameters: Attributes
   );
 }
 
-/** The <fencing-topology> section: the second level comes only after the first has failed. */
+/** The <fencing-topology> section: a level comes only after the one before has failed. In a lost room, no BMC is worth the wait. */
 export function topologyXml(cloud: Cloud): string {
   const levels = fenced(cloud).flatMap(({ name }) =>
-    [`fence-${name}`, SILENT].map(
+    [...(hasWitness(cloud) ? [ROOM] : []), `fence-${name}`, SILENT].map(
       (device, i) =>
         `  <fencing-level id="fence-${name}-${i + 1}" target="${name}" index="${i + 1}" devices="${device}"/>`,
     ),

@@ -31,6 +31,7 @@ import {
   fenced,
   topologyXml,
 } from "./devices";
+import { quorumDevice } from "../witness/witness";
 import { operations } from "./operations";
 import { type Attributes, attributes, meta, nvpairs, primitive, section } from "./xml";
 import { singleConstraints, singleResources } from "./single";
@@ -221,7 +222,7 @@ function corosyncConf(cloud: Cloud): string {
       "token_coefficient: 0",
     ]),
     `nodelist {\n${nodes.join("\n")}\n}`,
-    block("quorum", ["provider: corosync_votequorum"]),
+    block("quorum", ["provider: corosync_votequorum", ...quorumDevice(cloud)]),
     block("logging", ["to_syslog: yes", "to_logfile: no", "timestamp: hires"]),
     "",
   ].join("\n\n");
@@ -258,7 +259,7 @@ function resourcesXml(target: Target, hosts: readonly Host[]): string {
   const { cloud } = target;
   const timeout = limit(cloud, cloud.pacemaker.systemdSeconds);
   return section("resources", [
-    ...devicesXml(cloud, hosts),
+    ...devicesXml(target),
     virtualIp(cloud, "internal", "management", hosts),
     ...(hasOneVip(cloud) ? [] : [virtualIp(cloud, "public", "api", hosts)]),
     // One that doesn't stop harms nobody. On an overloaded host systemd doesn't answer in time, which is no reason to fence the host.

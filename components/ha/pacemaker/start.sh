@@ -66,7 +66,8 @@ units_up pacemaker.service
 majority() {
   local online
   online=$(crm_mon --one-shot --output-as=xml 2>/dev/null | grep -c '<node .*online="true"') || true
-  ((online > ${#members[@]} / 2)) || {
+  # With the witness's vote, half of them are enough.
+  ((online > ${#members[@]} / 2)) || { ((2 * online == ${#members[@]})) && corosync-quorumtool -s >/dev/null; } || {
     echo "$online of ${#members[@]} controllers online"
     return 1
   }

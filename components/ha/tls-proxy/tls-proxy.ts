@@ -1,4 +1,5 @@
 import type { Service, Target } from "../../core/service";
+import { isWitness, VOTING } from "../../config/rooms";
 import { identityPath, TRUST_CONTROLLERS } from "../../security/identities";
 import { GATE_PORT, LOOPBACK, MEMCACHED_PORT, tunnelPort } from "../../core/ports";
 import { offersTls, usesTls } from "../../core/tls-stages";
@@ -9,13 +10,17 @@ const IDENTITY = identityPath("controller");
 
 /** TLS between the controllers, for the APIs and memcached. */
 export const tlsProxy: Service = {
-  ...proxyService("tls-proxy", [IDENTITY, TRUST_CONTROLLERS], (target) => [
-    ...target.services.flatMap((service) => incoming(target, service)),
-    ...toCaches(target),
-    ...gate(target),
-  ]),
+  ...proxyService("tls-proxy", [IDENTITY, TRUST_CONTROLLERS], (all) => {
+    if (isWitness(all.host)) return gate(all);
+    const target = { ...all, peers: all.peers.filter((each) => !isWitness(each)) };
+    return [
+      ...target.services.flatMap((service) => incoming(target, service)),
+      ...toCaches(target),
+      ...gate(target),
+    ];
+  }),
   layer: "ha",
-  roles: ["controller"],
+  roles: VOTING,
   rare: true,
   when: offersTls,
   mode: "active/active",

@@ -21,7 +21,7 @@ const check: Check = () => ({ params: { own_units: OWN_UNITS }, verify: "base/ve
 export const base: Service = {
   name: "base",
   layer: "hosts",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   mode: "per host",
   manager: "systemd",
   why: "names, kernel settings and tools that every host needs",

@@ -23,7 +23,7 @@ const TURN = 10;
 export const watchdog: Service = {
   name: "watchdog",
   layer: "hosts",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   mode: "per host",
   manager: "systemd",
   why: "systemd and Pacemaker restart a daemon that has ended, but not one that hangs",

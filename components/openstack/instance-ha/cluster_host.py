@@ -45,10 +45,18 @@ def is_fenced(name: str) -> bool:
     return last_fenced(name) > float(attribute(name, "--query", "--default", "0"))
 
 
+def is_given_up(name: str) -> bool:
+    """Pacemaker has just fenced it, or taken its silence for that."""
+    return time.time() < last_fenced(name) + 2 * CLOCK_SECONDS
+
+
 def ask_to_fence(name: str, option: str, seconds: int, controllers: int) -> None:
     """For a host that has shut down, or has lost only its storage. Pacemaker itself sees no reason to fence that one."""
     online = run("crm_node", "--partition").split()
     if (name in online and len(online) < controllers) or time.monotonic() < asked.get(name, 0):
+        return
+    # It has just tried, and would need as long again.
+    if name not in online and is_given_up(name):
         return
     asked[name] = time.monotonic() + RETRY_SECONDS
     run("stonith_admin", option, name, "--timeout", str(seconds), seconds=4 * seconds)
@@ -62,7 +70,8 @@ def main() -> None:
         cloud = openstack.connect(**json.load(file)["cloud"], api_timeout=60)
 
     def is_evacuated() -> bool:
-        return any(each.disabled_reason == EVACUATING for each in cloud.compute.services(binary="nova-compute", host=name))
+        services = cloud.compute.services(binary="nova-compute", host=name)
+        return any((each.disabled_reason or "").startswith(EVACUATING) for each in services)
 
     while True:
         try:

@@ -11,7 +11,8 @@ Masakari, and servers with disks on the host itself.
 A host that has lost only the storage network counts as dead after a minute or more: its servers can't use their disks. A host that has lost
 only the tunnel network keeps running: its servers migrate live to other hosts.
 
-A compute host that is also a controller is fenced by Pacemaker instead: see cluster_host.py.
+A compute host that is also a controller is fenced by Pacemaker instead: see cluster_host.py. A silent host that can't be switched off is cut
+off from Ceph: see cut_off.py.
 """
 
 import concurrent.futures
@@ -24,6 +25,7 @@ import sys
 import time
 
 import cluster_host
+import cut_off
 from cluster_host import EVACUATING
 
 # So long does a look take while a host is silent.
@@ -39,12 +41,17 @@ AT_ONCE = 10
 POWER_SECONDS = 60
 SERVER_SECONDS = 600
 EVACUATED = "openstack-ha: evacuated"
+# The patch live_copies knows that a host with "cut off" may still run.
+CUT_OFF = "openstack-ha: cut off from its disks"
+CUTTING_OFF = f"{EVACUATING}, cut off from its disks"
 NOT_FENCED = "openstack-ha: not fenced, may still run"
 NO_TUNNEL = "openstack-ha: no answer on the tunnel network"
 # Nova's power state of a server that is off. It outlasts an evacuation that found no room.
 SHUTDOWN = 4
 NO_FENCING = "/run/openstack-ha/no-fencing"
 CLOSED = "/var/lib/openstack-ha/closed"
+
+CUT = cut_off.Hosts()
 
 
 def log(text):
@@ -85,8 +92,8 @@ def is_being_installed(name: str) -> bool:
         return False
 
 
-def power(name, host, action, wanted=lambda: True):
-    end = time.monotonic() + POWER_SECONDS
+def power(name, host, action, wanted=lambda: True, seconds=POWER_SECONDS):
+    end = time.monotonic() + seconds
     while time.monotonic() < end:
         if not wanted() or is_being_installed(name):
             return False
@@ -110,6 +117,7 @@ class Destinations:
         cut = silent([host["storage"] for host in hosts.values()])
         self.offered = {name for name, each in services.items() if name != source and each.status == "enabled" and each.state == "up"}
         self.alive = self.offered - {name for name, host in hosts.items() if host["storage"] in cut}
+        self.has_same_zone = any(services[name].availability_zone == services[source].availability_zone for name in self.alive)
         self.alike = {name for name in self.alive if disks.get(name) == disks[source]}
 
     def choose(self, server) -> dict | None:
@@ -127,7 +135,8 @@ class Nova:
         import openstack  # pylint: disable=import-outside-toplevel
 
         # From 2.95 on, evacuated servers arrive stopped.
-        self.compute = openstack.connect(**options, compute_default_microversion="2.90").compute
+        self.cloud = openstack.connect(**options, compute_default_microversion="2.90")
+        self.compute = self.cloud.compute
 
     def is_amphora(self, server) -> bool:
         """It would come back without its users' keys. The service amphora builds a new one instead."""
@@ -143,6 +152,18 @@ class Nova:
             return False
         answer.raise_for_status()
         return any(each.get("device") == server.root_device_name for each in answer.json()["volumeAttachments"] if each.get("device"))
+
+    def is_in_ceph(self, server, backends: list[str]) -> bool:
+        """Of its volumes. Cinder names a volume's place as HOST@BACKEND#POOL."""
+        places = [self.cloud.block_storage.get_volume(each["id"]).host or "" for each in server.attached_volumes]
+        return all(place.partition("@")[2].partition("#")[0] in backends for place in places)
+
+    def is_tied_to_zone(self, server, destinations) -> bool:
+        """Its owner has chosen the zone, and that has no other host left."""
+        if destinations.has_same_zone:
+            return False
+        answer = self.compute.get(f"/servers/{server.id}", microversion="2.96")
+        return answer.status_code == 200 and bool(answer.json()["server"]["pinned_availability_zone"])
 
     def services(self):
         return {service.host: service for service in self.compute.services(binary="nova-compute")}
@@ -169,8 +190,9 @@ class Nova:
                 else:
                     self.act(host, server, {"os-migrateLive": {"host": None, "block_migration": "auto", **where}})
 
-    def obstacle(self, host: str, server, disks: dict) -> str | None:
+    def obstacle(self, host: str, server, config: dict, may_run: bool, destinations) -> str | None:
         """Why a server has to wait for its host."""
+        disks = config["disks"]
         if opted_out(server):
             return "it has HA_Enabled=False"
         if self.is_amphora(server):
@@ -183,23 +205,28 @@ class Nova:
             return "it is being deleted"
         if not (disks[host].startswith("rbd:") and list(disks.values()).count(disks[host]) > 1) and not self.only_volumes(server):
             return f"no other host has its disks ({disks[host]})"
+        if may_run and not self.is_in_ceph(server, config["cut_off"]["backends"]):
+            return "it has a volume outside of Ceph, and may still run"
+        if destinations and self.is_tied_to_zone(server, destinations):
+            return "its owner has chosen this room's availability zone"
         if (server.task_state or "").startswith("rebuild"):
             moves = self.compute.get(f"/os-migrations?instance_uuid={server.id}&migration_type=evacuation").json()["migrations"]
             if not any(move["status"] in ("accepted", "pre-migrating") for move in moves):
                 return "it was being rebuilt, so its disk may be incomplete"
         return None
 
-    def evacuate(self, host, config):
+    def evacuate(self, host, config, may_run=False):
         """Start the host's servers elsewhere, all at once, while this controller has the VIP. Those that fail are asked for again."""
         end = time.monotonic() + SERVER_SECONDS
         asked, obstacles, stopped = {}, {}, set()
+        at_first = Destinations(self, host, config) if config["rooms"] else None
         while time.monotonic() < end:
             if not has_address(config["vip"]):
                 return
             servers = self.servers(host)
             for server in servers:
                 if server.id not in obstacles:
-                    obstacles[server.id] = self.obstacle(host, server, config["disks"])
+                    obstacles[server.id] = self.obstacle(host, server, config, may_run, at_first)
                     if obstacles[server.id]:
                         log(f"{host}: server {server.id} stays: {obstacles[server.id]}")
                     if server.vm_state == "stopped" or server.power_state == SHUTDOWN:
@@ -220,7 +247,8 @@ class Nova:
                     due = not (server.task_state or "").startswith("rebuild")
                     if not due:
                         asked[server.id] = time.monotonic()
-                if due:
+                # The next controller with the VIP may let the host start this server.
+                if due and has_address(config["vip"]):
                     destinations = destinations or Destinations(self, host, config)
                     if (where := destinations.choose(server)) is not None:
                         asked[server.id] = time.monotonic()
@@ -234,30 +262,53 @@ class Nova:
                 self.act(host, server, {"os-resetState": {"state": "active"}})
 
 
-def switched_off(name: str, host: dict, is_lost) -> bool:
+def switched_off(name: str, host: dict, is_lost, seconds: int) -> bool:
     if "cluster" in host:
         if host["cluster"] and not cluster_host.is_fenced(name) and is_lost():
             cluster_host.ask_to_fence(name, **host["cluster"])
         return cluster_host.is_fenced(name)
-    fenced = power(name, host, "off", is_lost)
+    fenced = power(name, host, "off", is_lost, seconds)
     if fenced and silent(host["addresses"]) != set(host["addresses"]):
         log(f"{name} answers, but its BMC reports power off. Fix: check that it is the BMC of this host")
         return False
     return fenced
 
 
+def take_over(nova, name, service, config):
+    """The host may still run, so only servers move that have all their disks in Ceph."""
+    if service.disabled_reason == CUT_OFF and name in CUT.names:
+        return
+    CUT.add(name, config["cut_off"])
+    log(f"{name}: no answer, and no way to switch it off: cut off from its disks")
+    if not nova.put(service, status="disabled", disabled_reason=CUTTING_OFF, forced_down=True):
+        log(f"{name}: expected Nova to mark it as down, got an error")
+        return
+    nova.evacuate(name, config, may_run=True)
+    # The next looks go on asking its BMC, for the servers that are left.
+    if has_address(config["vip"]):
+        nova.put(service, status="disabled", disabled_reason=CUT_OFF)
+
+
 def rescue(nova, name, addresses, service, config):
     host = config["hosts"][name]
+    # One that answers on some network doesn't silence its servers.
+    can_cut_off = config["cut_off"] and addresses == set(host["addresses"])
 
     def is_lost() -> bool:
         # Nova or the BMC may have taken minutes to answer, and the host may be back.
         return silent(addresses) == addresses
 
     # Nova hears of it only afterwards: to disable a host that counts as up, the API waits a minute for that host.
-    if not switched_off(name, host, is_lost):
+    if not switched_off(name, host, is_lost, 1 if can_cut_off else POWER_SECONDS):
         service = nova.services()[name]
-        if is_lost() and in_service(service) and service.disabled_reason != NOT_FENCED:
-            nova.put(service, status="disabled", disabled_reason=NOT_FENCED)
+        if not is_lost() or not in_service(service) or is_being_installed(name):
+            return
+        try:
+            if can_cut_off:
+                take_over(nova, name, service, config)
+        finally:
+            if name not in CUT.names and service.disabled_reason != NOT_FENCED:
+                nova.put(service, status="disabled", disabled_reason=NOT_FENCED)
         return
     log(f"{name}: no answer from {', '.join(sorted(addresses))}, switched off")
     # For Nova, forced_down means that the host is fenced. `bring_back` ends this.
@@ -281,7 +332,7 @@ def bring_back(nova, name, service):
 
 def in_service(service):
     """Nova itself disables a host whose libvirt is gone, with a reason that begins with AUTO. Otherwise a person did."""
-    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, NOT_FENCED, NO_TUNNEL, "AUTO: "))
+    return service.status == "enabled" or (service.disabled_reason or "").startswith((EVACUATING, CUT_OFF, NOT_FENCED, NO_TUNNEL, "AUTO: "))
 
 
 class Network:
@@ -347,14 +398,16 @@ class Watch:
         lost = gone | diskless
         self.looks = {name: self.looks.get(name, 0) + 1 if name in gone else 0 for name in hosts}
         # So many at once: the fault is more likely here or in the network, or they all lost power.
-        many = len(gone) > max(1, len(hosts) // 2)
+        # One of two rooms may have most hosts.
+        many = len(gone) > max(1, len(hosts) // 2) and not any(gone.issubset(room) for room in config["rooms"])
         if many:
             self.looks = dict.fromkeys(gone, -BOOT_LOOKS)
         for name in [name for name, each in self.rescues.items() if each.done()]:
             if error := self.rescues.pop(name).exception():
                 log(f"{name}: {type(error).__name__}: {error}")
         # A controller that Pacemaker has switched off is not just slow.
-        fenced = {name for name in gone if "cluster" in hosts[name] and self.looks[name] > 0 and cluster_host.is_fenced(name)}
+        members = [name for name in gone if "cluster" in hosts[name] and self.looks[name] > 0]
+        fenced = {name for name in members if cluster_host.is_fenced(name) or (config["cut_off"] and cluster_host.is_given_up(name))}
         dead = [name for name, count in self.looks.items() if count >= limit or name in diskless | fenced]
         dead = [name for name in dead if name not in self.rescues and not is_being_installed(name)]
         new = [name for name, count in self.looks.items() if count == 1]
@@ -364,10 +417,10 @@ class Watch:
         services = {name: service for name, service in self.nova.services().items() if name in hosts}
         self.reports.update({name: services[name].updated_at for name in new if name in services})
         for name, service in services.items():
-            networks = {EVACUATING: self.storage, EVACUATED: self.storage, NOT_FENCED: self.storage, NO_TUNNEL: self.tunnel}
+            networks = {**dict.fromkeys((EVACUATING, EVACUATED, CUTTING_OFF, CUT_OFF, NOT_FENCED), self.storage), NO_TUNNEL: self.tunnel}
             network = networks.get(service.disabled_reason)
-            if network and name not in network.cut and name not in self.rescues:
-                if "cluster" in hosts[name] and service.disabled_reason == EVACUATING:
+            if network and name not in network.cut and name not in self.rescues and name not in CUT.names:
+                if "cluster" in hosts[name] and service.disabled_reason in (EVACUATING, CUTTING_OFF):
                     # Its nova-compute waits for this.
                     self.nova.put(service, status="disabled", disabled_reason=EVACUATED)
                 bring_back(self.nova, name, service)
@@ -378,7 +431,8 @@ class Watch:
         for name in [name for name in dead if name in services and in_service(services[name])]:
             report = services[name].updated_at
             # To disable a service counts as a report.
-            if name in diskless | fenced or report == self.reports.get(name) or services[name].disabled_reason in (EVACUATING, NOT_FENCED):
+            is_begun = services[name].disabled_reason in (EVACUATING, CUTTING_OFF, CUT_OFF, NOT_FENCED)
+            if name in diskless | fenced or report == self.reports.get(name) or is_begun:
                 left.append(name)
             else:
                 log(f"{name} doesn't answer here, but has just reported to Nova: nothing is done")
@@ -400,8 +454,15 @@ def main():
         # A new host needs no restart.
         with open(sys.argv[1], encoding="utf-8") as file:
             config = json.load(file)
+        works = has_address(config["vip"])
+        try:
+            # It needs no Nova, which may be waiting for that host.
+            if works and config["cut_off"]:
+                CUT.take_back(config["cut_off"], [name for name, each in Watch.rescues.items() if not each.done()])
+        except Exception as error:  # pylint: disable=broad-except # Ceph's library has errors of its own
+            log(f"{type(error).__name__}: {error}")
         # After a restore, Nova's records may name servers that run elsewhere.
-        if not has_address(config["vip"]) or os.path.exists(CLOSED):
+        if not works or os.path.exists(CLOSED):
             watch = None
             continue
         try:

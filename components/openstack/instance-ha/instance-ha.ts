@@ -6,20 +6,25 @@ import type { Service, ServiceFiles, Target } from "../../core/service";
 import { fencingSeconds } from "../../hosts/fencing";
 import { TRUST_CONTROLLERS } from "../../security/identities";
 import { offersTls } from "../../core/tls-stages";
-import { monitors } from "../../shared/ceph-client/ceph-client";
+import { keyOf, monitors } from "../../shared/ceph-client/ceph-client";
 import { disksByHost } from "../nova-compute/disks";
 import { keystoneUrl, loginOf } from "../oslo";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
 import type { Host } from "../../core/host";
+import { cephBackends } from "../../config/backends";
+import { roomsOf } from "../../config/rooms";
+import { cutsOff, SELF_FENCING_PORT } from "../self-fencing/self-fencing";
 import { operations } from "./operations";
 
 const NAME = "openstack-ha-instances";
 const PROGRAM = "/usr/local/lib/openstack-ha/instance-ha.py";
 const CLUSTER_HOST = "/usr/local/lib/openstack-ha/cluster_host.py";
+const MODULES = ["blocklist.py", "cut_off.py"];
+const modulePath = (name: string): string => `/usr/local/lib/openstack-ha/${name}`;
 const CONF = "/etc/openstack-ha/instance-ha.json";
 /** CONF is read again when it changes. */
-const FILES = [CLUSTER_HOST, PROGRAM, unitPath(NAME)];
+const FILES = [CLUSTER_HOST, ...MODULES.map(modulePath), PROGRAM, unitPath(NAME)];
 
 const check: Check = () => ({
   params: { units: [`${NAME}.service`], urls: [] },
@@ -112,6 +117,18 @@ function howToFence(cloud: Cloud, host: Host): object | undefined {
   };
 }
 
+/** All hosts, because one may be drained or get another's address while it is on the blocklist. */
+function cutOff(cloud: Cloud): object {
+  const hosts = cloud.hosts.map(({ addresses: { management, storage }, name, roles }) => {
+    return [name, { ask: roles.includes("compute") ? management : null, storage }] as const;
+  });
+  return {
+    backends: cephBackends(cloud),
+    hosts: Object.fromEntries(hosts),
+    port: SELF_FENCING_PORT,
+  };
+}
+
 function files({ cloud, hosts }: Target): ServiceFiles {
   const watched = hosts.flatMap((host) => {
     const how = howToFence(cloud, host);
@@ -137,6 +154,7 @@ function files({ cloud, hosts }: Target): ServiceFiles {
       ...(offersTls(cloud) && { cacert: TRUST_CONTROLLERS }),
       region_name: cloud.region,
     },
+    cut_off: cutsOff(cloud) ? cutOff(cloud) : null,
     disks: disksByHost(cloud),
     gateways: hostsWith(cloud, "network")
       .filter(({ state }) => state !== "absent")
@@ -145,6 +163,7 @@ function files({ cloud, hosts }: Target): ServiceFiles {
     monitors:
       cloud.ceph.external?.monitors.map((each) => each.replace(/:\d+$/, "")) ??
       monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+    rooms: roomsOf(cloud).map((room) => room.map(({ name }) => name)),
     silent_seconds: cloud.instanceHa.silentSeconds * cloud.timeFactor,
     tunnel_network: cloud.networks.tunnel.cidr,
     vip: cloud.vips.internal,
@@ -152,6 +171,10 @@ function files({ cloud, hosts }: Target): ServiceFiles {
   return {
     [PROGRAM]: { content: scriptFile("instance-ha/instance-ha.py"), mode: "0755" },
     [CLUSTER_HOST]: { content: scriptFile("instance-ha/cluster_host.py"), mode: "0755" },
+    ...Object.fromEntries(
+      MODULES.map((name) => [modulePath(name), { content: scriptFile(`instance-ha/${name}`) }]),
+    ),
+    ...(cutsOff(cloud) && keyOf("self-fencing", "root")),
     [CONF]: { content: sortedJson(config), mode: "0600" },
     [unitPath(NAME)]: { content: programUnit("Evacuate dead compute hosts", `${PROGRAM} ${CONF}`) },
   };

@@ -46,7 +46,9 @@ others_have() {
 make_databases() {
   local db how=join founder
   install -d -m 755 /var/lib/ovn
-  founder=$(note --query --quiet --default "$STEP_HOST") ||
+  # The witness comes after the controllers.
+  founder=$NOBODY
+  outside_cluster || founder=$(note --query --quiet --default "$STEP_HOST") ||
     fail "expected Pacemaker to name the host that created OVN's databases, got an error from crm_attribute. Fix: see the log"
   if [[ $founder == "$STEP_HOST" ]]; then
     note --update "$STEP_HOST"

@@ -1,4 +1,5 @@
-import { type Cloud, hostsWith } from "../../config";
+import type { Cloud } from "../../config";
+import { voters } from "../../config/rooms";
 import type { IniSections } from "../../util/render";
 import { identityPath, TRUST_CONTROLLERS, trustPath } from "../../security/identities";
 import { offersTls, requiresTls, usesTls } from "../../core/tls-stages";
@@ -21,7 +22,7 @@ export const clientPort = (cloud: Cloud, name: Entrance): number =>
 
 /** Where clients find a database: every member, and they follow the leader. */
 export function ovnDatabase(cloud: Cloud, name: Entrance): string {
-  return hostsWith(cloud, "controller")
+  return voters(cloud)
     .map((host) => `${protocolOf(cloud)}:${host.addresses.management}:${clientPort(cloud, name)}`)
     .join(",");
 }

@@ -1,4 +1,5 @@
 import { type Cloud, otherControllers } from "../../config";
+import { isWitness, VOTING } from "../../config/rooms";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import type { Host } from "../../core/host";
@@ -6,6 +7,7 @@ import { dropInPath, lines } from "../../util/render";
 import {
   CONTROLLERS_ONLY,
   encrypted,
+  ofVoters,
   type Port,
   type Service,
   type ServiceFiles,
@@ -42,9 +44,13 @@ const PORTS: readonly Port[] = [
 const UNITS = ["ovn-northd", "ovn-ovsdb-server-nb", "ovn-ovsdb-server-sb"] as const;
 const REPAIR = "/usr/local/lib/openstack-ha/ovn-repair.sh";
 
+/** In a large cloud, northd is too much for the witness. */
+const runs = (unit: string, host: Pick<Host, "roles">): boolean =>
+  unit !== "ovn-northd" || !isWitness(host);
+
 /** Both databases have a leader and this host is a member; northd works or waits for its turn. */
-const check: Check = () => ({
-  params: { units: UNITS.map((unit) => `${unit}.service`) },
+const check: Check = (_, host) => ({
+  params: { units: UNITS.filter((unit) => runs(unit, host)).map((unit) => `${unit}.service`) },
   verify: "ovn/verify.sh",
 });
 
@@ -52,7 +58,7 @@ const check: Check = () => ({
 export const ovn: Service = {
   name: "ovn",
   layer: "openstack",
-  roles: ["controller"],
+  roles: VOTING,
   needsCompute: true,
   mode: "active/active",
   manager: "systemd",
@@ -64,7 +70,7 @@ export const ovn: Service = {
   operations: { backup: { script: "ovn/backup.sh" } },
   packages: ["ovn-central"],
   units: ["ovn-central.service", ...UNITS.map((unit) => `${unit}.service`)],
-  ports: PORTS,
+  ports: PORTS.map(ofVoters),
   impacts: [
     {
       files: [
@@ -149,7 +155,7 @@ export function ovnProbeMs({ neutron }: Cloud): number {
   return Math.max(5000, 2 * neutron.ovnElectionMs);
 }
 
-function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): ServiceFiles {
+function ovnFiles(cloud: Cloud, host: Pick<Host, "addresses" | "name" | "roles">): ServiceFiles {
   const { management } = host.addresses;
   const options = Object.keys(DATABASES).flatMap((db) => [
     `--db-${db}-addr=${management}`,
@@ -188,6 +194,8 @@ function ovnFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Service
           content: lines(
             "[Unit]",
             "StartLimitIntervalSec=0",
+            // ovn-central.service starts all three.
+            ...(runs(unit, host) ? [] : ["ConditionHost=!*"]),
             "[Service]",
             "Restart=always",
             "RestartSec=1",

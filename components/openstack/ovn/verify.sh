@@ -30,6 +30,10 @@ verify() {
     echo "$sb"
     return 1
   }
+  [[ ${units[*]} == *northd* ]] || {
+    echo "$nb${sb}member"
+    return
+  }
   northd=$(timeout 10 ovn-appctl -t ovn-northd status 2>/dev/null | sed -n 's/^Status: //p')
   [[ $northd == active || $northd == standby ]] || {
     echo "OVN: northd on $STEP_HOST is ${northd:-not answering}"

@@ -26,7 +26,7 @@ const check: Check = (cloud, host) => ({
 export const exporters: Service = {
   name: "exporters",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   rare: true,
   when: ({ monitoring }) => monitoring.enabled,
   mode: "per host",

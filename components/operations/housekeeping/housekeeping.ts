@@ -27,7 +27,7 @@ const check: Check = (cloud, host) => ({
 export const housekeeping: Service = {
   name: "housekeeping",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   mode: "per host",
   manager: "systemd",
   why: "rotates logs, and notes how full things are. The controller with the internal VIP records usage, and purges the databases",

@@ -15,7 +15,7 @@ export const LOG_FILES = "/var/log/*/*.log";
 export const logs: Service = {
   name: "logs",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   rare: true,
   when: (cloud) => cloud.logs !== undefined,
   mode: "per host",

@@ -20,7 +20,7 @@ export const metricsProxy: Service = {
       ),
   ),
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   rare: true,
   when: (cloud) => offersTls(cloud) && cloud.monitoring.enabled,
   mode: "per host",

@@ -1,4 +1,5 @@
 import { type Cloud, presentHosts } from "../../config";
+import { isWitness } from "../../config/rooms";
 import { isEmptied, leavesCeph } from "../../config/storage";
 import type { Alert } from "../../core/operations";
 import { hostsRunning } from "../../core/runs-on";
@@ -42,7 +43,8 @@ export function scrapeConfigs(
     const hosts = presentHosts(hostsRunning(cloud, service)).filter(
       (host) =>
         !isEmptied(host) &&
-        !(leavesCeph(host) && service.roles.every((role) => role === "storage")),
+        // Only a host with OSDs has one of Ceph's managers.
+        !(service.name === "ceph" && (leavesCeph(host) || isWitness(host))),
     );
     return {
       job_name: `openstack-ha-${service.name}`,

@@ -11,7 +11,7 @@ const FILES = [CONF, dropInPath("chrony")];
 export const time: Service = {
   name: "time",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   rare: true,
   when: (cloud) => cloud.time.enabled,
   mode: "per host",

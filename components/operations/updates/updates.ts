@@ -16,7 +16,7 @@ export const RECORD = "/etc/openstack-ha/last-update";
 export const updates: Service = {
   name: "updates",
   layer: "operations",
-  roles: ["controller", "compute", "network", "storage", "volume"],
+  roles: ["controller", "compute", "network", "storage", "volume", "witness"],
   rare: true,
   when: ({ update }) => update !== undefined,
   mode: "per host",

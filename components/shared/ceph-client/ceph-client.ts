@@ -1,4 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { COPIES_IN_A_ROOM, hasWitness, isWitness, roomsOf } from "../../config/rooms";
 import type { Check } from "../../core/document";
 import { type IniSections, secret, uuidFor } from "../../util/render";
 import type { Service, ServiceFiles } from "../../core/service";
@@ -14,8 +15,14 @@ export function storingHosts(hosts: Cloud["hosts"]): readonly HostConfig[] {
   return hostsWith({ hosts }, "storage").filter((host) => !leavesCeph(host));
 }
 
-/** The hosts that have a monitor: an odd number of those with a disk. */
+/** The hosts that have a monitor: an odd number of those with a disk, or two in each room and the witness. */
 export function monitors(hosts: Cloud["hosts"]): readonly HostConfig[] {
+  if (hasWitness({ hosts })) {
+    const inRooms = roomsOf({ hosts }).flatMap((room) =>
+      storingHosts(room).slice(0, COPIES_IN_A_ROOM),
+    );
+    return hosts.filter((host) => isWitness(host) || inRooms.includes(host));
+  }
   const all = storingHosts(hosts);
   return all.slice(0, Math.min(MOST_MONITORS, all.length - ((all.length + 1) % 2)));
 }
@@ -61,7 +68,7 @@ const check: Check = (cloud, { roles }) => {
 export const cephClient: Service = {
   name: "ceph-client",
   layer: "shared",
-  roles: ["controller", "compute", "storage"],
+  roles: ["controller", "compute", "storage", "witness"],
   needsCompute: true,
   when: (cloud) => cloud.ceph.enabled,
   mode: "per host",

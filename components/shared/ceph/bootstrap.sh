@@ -118,9 +118,9 @@ for name in "${pools[@]}"; do
 done
 if [[ $(param leader) == "$STEP_HOST" ]]; then
   # The rule for racks can place copies only while the hosts are in racks.
-  [[ $(param failure_domain) == rack ]] || spread_pools host "${pools[@]}"
+  [[ $(param failure_domain) != host ]] || spread_pools host "${pools[@]}"
   place_hosts "${hosts[@]}"
-  [[ $(param failure_domain) == host ]] || spread_pools rack "${pools[@]}"
+  [[ $(param failure_domain) == host ]] || spread_pools "$(param failure_domain)" "${pools[@]}"
 fi
 # The manager cannot load this module's Python library.
 ! ceph mgr module ls --format json | jq -e '.enabled_modules | index("restful")' >/dev/null ||

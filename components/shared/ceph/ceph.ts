@@ -1,4 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith } from "../../config";
+import { isWitness, spreadOver } from "../../config/rooms";
 import {
   type Check,
   scriptFile,
@@ -37,16 +38,18 @@ const check: Check = (cloud, host) => ({
   params: {
     disks: storingHosts(cloud.hosts).reduce((sum, { disks }) => sum + Math.max(1, disks.length), 0),
     monitor: monitors(cloud.hosts).some(({ name }) => name === host.name),
-    state: leavesCeph(host) ? "drained" : "active",
+    state: isWitness(host) ? "witness" : leavesCeph(host) ? "drained" : "active",
   },
   verify: [CLIENT, "ceph/verify.sh"],
 });
 
-/** Ceph on the storage hosts: a monitor, a manager and an OSD for each disk. */
+const hasOsds = (_: Cloud, host: Host): boolean => !isWitness(host);
+
+/** Ceph on the storage hosts: a monitor, a manager and an OSD for each disk. The witness has only a monitor. */
 export const ceph: Service = {
   name: "ceph",
   layer: "shared",
-  roles: ["storage"],
+  roles: ["storage", "witness"],
   needsCompute: true,
   when: ({ ceph }) => ceph.enabled && !ceph.external,
   mode: "active/active",
@@ -84,7 +87,7 @@ export const ceph: Service = {
       ),
     ),
     { ...tcp(6800, "disks and managers, up to 7568", MSGR2), last: 7568 },
-  ].map((port) => ({ ...port, from: ["controller", "compute", "storage"] })),
+  ].map((port) => ({ ...port, from: ["controller", "compute", "storage", "witness"] })),
   impacts: [
     {
       stage: "bootstrap",
@@ -131,7 +134,7 @@ export const ceph: Service = {
       content: ({ cloud, host, services }) => ({
         params: {
           ...sharedParams(cloud, host),
-          failure_domain: cloud.ceph.failureDomain,
+          failure_domain: spreadOver(cloud),
           hosts: hostsWith(cloud, "storage").map(({ name, failureDomain }) =>
             cloud.ceph.failureDomain === "rack" ? `${name} ${failureDomain}` : name,
           ),
@@ -161,6 +164,7 @@ export const ceph: Service = {
     start: {
       // The data of a drained host may go to one that is new.
       last: leavesCeph,
+      on: hasOsds,
       reads: ["ceph-client.configure"],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), {
@@ -175,13 +179,14 @@ export const ceph: Service = {
     },
     // A rule for a device class needs the OSDs of all hosts.
     verify: {
+      on: hasOsds,
       afterAll: ["ceph.start"],
       content: ({ cloud, host, services }) => ({
         params: {
           classes: cloud.ceph.deviceClass
             ? poolClasses(cloud, services).map((each) => each.join(" "))
             : [],
-          failure_domain: cloud.ceph.failureDomain,
+          failure_domain: spreadOver(cloud),
           leads: leader(cloud) === host.name,
           metrics_address: usesTls(cloud) ? LOOPBACK : "",
           metrics: cloud.monitoring.enabled,

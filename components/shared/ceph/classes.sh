@@ -7,15 +7,18 @@
 . /usr/local/lib/openstack-ha/ceph/trash.sh
 
 over=$(param failure_domain)
+each_room=
+[[ $over != room ]] || each_room=", two in each room,"
 
 # place_pool POOL CLASS
 place_pool() {
   local places
   places=$(ceph osd crush tree --show-shadow --format json | jq --arg type "$over" --arg class "~$2" '
     .nodes | INDEX(.id) as $all | def has_osd: (.crush_weight // 0) > 0 or any(.children[]?; $all[tostring] | has_osd);
-    map(select(.type == $type and (.name | endswith($class)) and has_osd)) | length')
+    def places($type): map(select(.type == $type and (.name | endswith($class)) and has_osd));
+    if $type == "room" then [places("rack")[] | .children | map($all[tostring]) | places("host")[:2][]] else places($type) end | length')
   ((places >= $(param size))) ||
-    fail "expected OSDs of the class $2 in $(param size) ${over}s for the pool $1, got $places. Fix: see \`ceph osd tree\`, and correct deviceClass or hosts[].osds"
+    fail "expected OSDs of the class $2 in $(param size) ${over/room/host}s${each_room} for the pool $1, got $places. Fix: see \`ceph osd tree\`, and correct deviceClass or hosts[].osds"
   class_over "$1" "$2" "$over"
 }
 
@@ -24,8 +27,7 @@ if [[ $(param leads) == true ]]; then
   while read -r pool class; do classes[$pool]=$class; done < <(param classes)
   # Ceph's autoscaler stops while one pool spans the classes of others.
   classes[.mgr]=${classes[images]:-}
-  plain=replicated_rule
-  [[ $over == host ]] || plain=$RACK_RULE
+  plain=$(plain_rule "$over")
   rules=$({ ceph osd crush rule dump && ceph_pools; } | jq -rs '(.[0] | INDEX(.rule_id)) as $all | .[1][] | "\($all["\(.crush_rule)"].rule_name) \(.pool_name)"')
   while read -r rule pool; do
     class=${classes[$pool]:-}
@@ -35,6 +37,11 @@ if [[ $(param leads) == true ]]; then
       change "pool $pool on all OSDs" ceph osd pool set "$pool" crush_rule "$plain"
     fi
   done <<<"$rules"
+  # The manager creates it. With most of its copies in a lost room, it would stop.
+  if [[ $over == room && $rules == *" .mgr"* ]]; then
+    spread_pools room .mgr
+    [[ $(ceph osd pool get .mgr size) == "size: $(param size)" ]] || change "size of pool .mgr" ceph osd pool set .mgr size "$(param size)"
+  fi
   # A running manager moves there at its next start.
   address=$(param metrics_address)
   [[ -z $address || $(ceph config get mgr mgr/prometheus/server_addr) == "$address" ]] ||

@@ -13,7 +13,8 @@ all_offered() {
   local found name
   found=$(offers "$1")
   for name in "${MONITORS[@]%% *}"; do
-    [[ $found == *" $name "* ]] || {
+    # The witness has no OSDs.
+    [[ $found == *" $name "* || $(param hosts | cut -d ' ' -f 1 | grep -cxF "$name") == 0 ]] || {
       echo "none from $name"
       return 1
     }

@@ -1,4 +1,5 @@
 import { type Cloud, type HostConfig, hostsWith, presentHosts } from "../../config";
+import { isVoter } from "../../config/rooms";
 import { restoreOf, tagOf } from "../../config/restore";
 import { monitors } from "../ceph-client/ceph-client";
 
@@ -6,7 +7,7 @@ import { monitors } from "../ceph-client/ceph-client";
 
 export function losesAllMonitors({ hosts }: Pick<Cloud, "hosts">): boolean {
   const all = monitors(hosts);
-  return all.length > 0 && all.every(({ roles }) => roles.includes("controller"));
+  return all.length > 0 && all.every(isVoter);
 }
 
 /** Hosts with OSDs that a restore doesn't reinstall, while it rebuilds all monitors. */

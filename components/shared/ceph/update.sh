@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # ceph, update: monitor, manager and OSDs, in the order of Ceph's manual. During a reboot, Ceph must not begin to copy the host's data.
 
-flag() { [[ $(param reboot) == false || $(param state) == drained ]] || timeout 60 ceph osd "$1" noout "$STEP_HOST"; }
+flag() { [[ $(param reboot) == false || $(param state) != active ]] || timeout 60 ceph osd "$1" noout "$STEP_HOST"; }
 
 others_up() {
   [[ $(param alone) == true ]] || timeout 30 ceph osd tree down in --format json | jq -e --arg host "$STEP_HOST" 'all(.nodes[]; .type != "host" or .name == $host)'

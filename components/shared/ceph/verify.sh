@@ -28,6 +28,10 @@ verify() {
       return 1
     }
   fi
+  [[ $(param state) != witness ]] || {
+    echo "monitor in quorum"
+    return
+  }
   # If the cluster has exactly the planned OSDs and all are up, so are this host's. Each call of ceph starts Python.
   if [[ $(param state) != drained && $(jq -r '.osdmap | "\(.num_osds) \(.num_up_osds)"' <<<"$state") == "$(param disks) $(param disks)" ]]; then
     up=up

@@ -104,7 +104,9 @@ class Voter:
 def others_can_go_on() -> bool:
     """If the disks of most members hang, as on shared storage, it is better to wait for them."""
     others = [address for address in members().values() if address != sys.argv[1]]
-    return 2 * sum(bool(VOTER.election.serves(address, "/disk")) for address in others) > len(others) + 1
+    working = sum(bool(VOTER.election.serves(address, "/disk")) for address in others)
+    # Two members have the witness's arbitrator beside them.
+    return 2 * working > len(others) + 1 or working == len(others) == 1
 
 
 NODE = Node()

@@ -8,6 +8,7 @@ import {
   CONTROLLERS_ONLY,
   encrypted,
   inClear,
+  ofVoters,
   type Service,
   type ServiceFiles,
   tcp,
@@ -27,7 +28,7 @@ const check: Check = (_cloud, host) => ({
   verify: "mariadb/verify.sh",
 });
 
-function checkUrl({ addresses }: Pick<Host, "addresses">): string {
+export function checkUrl({ addresses }: Pick<Host, "addresses">): string {
   return hostUrl(addresses.management, CHECK_PORT, "/");
 }
 
@@ -61,13 +62,15 @@ export const mariadb: Service = {
   ports: [
     { ...tcp(3306, "SQL", encrypted("TLS, a password")), from: ["controller", "volume"] },
     tcp(4444, "state transfer (SST)", CONTROLLERS_ONLY),
-    tcp(4567, "Galera", CONTROLLERS_ONLY),
+    ofVoters(tcp(4567, "Galera", CONTROLLERS_ONLY)),
     tcp(4568, "incremental state transfer", CONTROLLERS_ONLY),
-    tcp(
-      CHECK_PORT,
-      "health check",
-      inClear(
-        "it only says whether the member is synced, or at the internal VIP whether HAProxy reaches the writer. It takes no input",
+    ofVoters(
+      tcp(
+        CHECK_PORT,
+        "health check",
+        inClear(
+          "it only says whether the member is synced, or at the internal VIP whether HAProxy reaches the writer. It takes no input",
+        ),
       ),
     ),
   ],
@@ -179,15 +182,11 @@ function mariadbFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Ser
 /** The server's options: only what differs from MariaDB's defaults, or must not change with them. */
 function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniSections {
   const { galera } = cloud;
-  const members = hostsWith(cloud, "controller").map((each) => each.addresses.management);
+  const { "gmcast.listen_addr": listen, ...common } = groupOptions(cloud, host);
   const provider = {
-    ...membershipTimes(cloud),
-    ...galeraTls(cloud),
+    ...common,
     "gcache.size": `${galera.gcacheMiB}M`,
-    "gmcast.listen_addr": url(
-      requiresTls(cloud) ? "ssl" : "tcp",
-      `${host.addresses.management}:4567`,
-    ),
+    "gmcast.listen_addr": listen,
     "ist.recv_addr": `${host.addresses.management}:4568`,
   };
   return {
@@ -208,7 +207,7 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
       max_connections: galera.maxConnections,
       // Without it a client's address is looked up in DNS at each connection.
       skip_name_resolve: "ON",
-      wsrep_cluster_address: url("gcomm", members.join(",")),
+      wsrep_cluster_address: galeraAddress(cloud),
       wsrep_cluster_name: cloud.stack,
       wsrep_node_address: host.addresses.management,
       wsrep_node_name: host.name,
@@ -222,6 +221,24 @@ function mariadbConf(cloud: Cloud, host: Pick<Host, "name" | "addresses">): IniS
       wsrep_sst_auth: "mysql:",
       wsrep_sst_method: "mariabackup",
     },
+  };
+}
+
+export function galeraAddress(cloud: Cloud): string {
+  const members = hostsWith(cloud, "controller").map((each) => each.addresses.management);
+  return url("gcomm", members.join(","));
+}
+
+/** What a member and the arbitrator have alike. */
+export function groupOptions(
+  cloud: Cloud,
+  { addresses }: Pick<Host, "addresses">,
+  identity?: string,
+): Record<string, string> {
+  return {
+    ...membershipTimes(cloud),
+    ...galeraTls(cloud, identity),
+    "gmcast.listen_addr": url(requiresTls(cloud) ? "ssl" : "tcp", `${addresses.management}:4567`),
   };
 }
 

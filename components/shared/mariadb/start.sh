@@ -9,7 +9,8 @@ mapfile -t members < <(param members)
 all_synced() {
   local size url found
   size=$(sql "SHOW STATUS LIKE 'wsrep_cluster_size'" | cut -f2)
-  [[ $size == "${#members[@]}" ]] || {
+  # The witness's arbitrator is one more.
+  ((${size:-0} >= ${#members[@]})) || {
     echo "Galera has $size of ${#members[@]} members"
     return 1
   }

@@ -17,15 +17,15 @@ export function serverTls(cloud: Cloud): IniSections[string] {
   };
 }
 
-export function galeraTls(cloud: Cloud): Record<string, string> {
+export function galeraTls(cloud: Cloud, identity = IDENTITY): Record<string, string> {
   if (!offersTls(cloud)) return {};
   return {
     // Also with members that have no TLS yet.
     ...(!requiresTls(cloud) && { "socket.dynamic": "ON" }),
     "socket.ssl": "ON",
     "socket.ssl_ca": TRUST_CONTROLLERS,
-    "socket.ssl_cert": IDENTITY,
-    "socket.ssl_key": IDENTITY,
+    "socket.ssl_cert": identity,
+    "socket.ssl_key": identity,
   };
 }
 

@@ -1,4 +1,5 @@
-import { type Cloud, hostsWith } from "../../config";
+import type { Cloud } from "../../config";
+import { isWitness, voters, VOTING } from "../../config/rooms";
 import { timeoutsOf } from "../../config/timeouts";
 import { type Check, scriptFile, withParams } from "../../core/document";
 import type { Host } from "../../core/host";
@@ -7,6 +8,8 @@ import {
   CONTROLLERS_ONLY,
   encrypted,
   inClear,
+  ofVoters,
+  type Port,
   type Service,
   type ServiceFiles,
   tcp,
@@ -41,15 +44,15 @@ const AGREED = [BETWEEN_NODES, COOKIE];
 
 /** The node is in one cluster with a majority of all, without partition or alarm. */
 const check: Check = (cloud) => ({
-  params: { members: hostsWith(cloud, "controller").map((host) => host.name) },
+  params: { members: voters(cloud).map((host) => host.name) },
   verify: "rabbitmq/verify.sh",
 });
 
-/** RabbitMQ on every controller: quorum queues, one cluster that forms by itself, no mirroring and no VIP. */
+/** RabbitMQ on every controller and the witness: quorum queues, one cluster that forms by itself, no mirroring and no VIP. */
 export const rabbitmq: Service = {
   name: "rabbitmq",
   layer: "shared",
-  roles: ["controller"],
+  roles: VOTING,
   mode: "active/active",
   manager: "systemd",
   why: "quorum queues elect their own leaders. Clients know every node, so no VIP is needed",
@@ -60,7 +63,7 @@ export const rabbitmq: Service = {
   reserve: ({ rabbitmq }) => ({ memoryMiB: rabbitmq.memoryHighWatermarkMiB, cpus: 0.5 }),
   packages: ["rabbitmq-server"],
   units: ["rabbitmq-server.service"],
-  ports: [
+  ports: Array.of<Port>(
     tcp(4369, "Erlang port mapper", inClear("it only names the port of the node, and has no TLS")),
     {
       ...tcp(AMQP.tls, "AMQP", encrypted("TLS, a password")),
@@ -69,7 +72,7 @@ export const rabbitmq: Service = {
     },
     { ...tcp(6000, "copies of streams, up to 6500", CONTROLLERS_ONLY), last: 6500 },
     tcp(25672, "Erlang distribution", CONTROLLERS_ONLY),
-  ],
+  ).map(ofVoters),
   impacts: [
     {
       files: AGREED,
@@ -111,7 +114,16 @@ export const rabbitmq: Service = {
         ...(!offersTls(cloud) && { absent: [BETWEEN_NODES] }),
       }),
     },
+    bootstrap: {
+      on: (_, host) => isWitness(host),
+      reads: ["rabbitmq.configure"],
+      content: () => ({
+        params: { agreed: AGREED },
+        script: ["rabbitmq/agreed.sh", "rabbitmq/step-aside.sh"],
+      }),
+    },
     start: {
+      afterAll: ["rabbitmq.bootstrap"],
       content: (target) => {
         const { cloud, host } = target;
         const accounts = busAccounts(target);
@@ -124,7 +136,7 @@ export const rabbitmq: Service = {
             rejoin: REJOIN,
           }),
           secrets: [...accounts.map(({ password }) => password), ...tlsSecrets(cloud, host)],
-          script: ["rabbitmq/accounts.sh", "rabbitmq/start.sh"],
+          script: ["rabbitmq/accounts.sh", "rabbitmq/agreed.sh", "rabbitmq/start.sh"],
         };
       },
     },
@@ -133,7 +145,7 @@ export const rabbitmq: Service = {
 
 function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): ServiceFiles {
   const owned = { owner: "rabbitmq", group: "rabbitmq" };
-  const others = hostsWith(cloud, "controller")
+  const others = voters(cloud)
     .map(({ name }) => name)
     .filter((name) => name !== host.name);
   return {
@@ -163,7 +175,7 @@ function rabbitmqFiles(cloud: Cloud, host: Pick<Host, "name" | "addresses">): Se
 
 /** rabbitmq.conf: the cluster forms from a fixed list, and heals itself after a split. */
 function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
-  const members = hostsWith(cloud, "controller");
+  const members = voters(cloud);
   const settings: Record<string, string> = {
     "cluster_formation.peer_discovery_backend": "classic_config",
     cluster_name: cloud.stack,
@@ -199,7 +211,7 @@ function rabbitmqConf(cloud: Cloud, host: Pick<Host, "addresses">): string {
 
 function rabbitmqEnv(cloud: Cloud, host: Pick<Host, "name" | "addresses">): string {
   const { netTickSeconds, schedulers } = cloud.rabbitmq;
-  const members = hostsWith(cloud, "controller").length;
+  const members = voters(cloud).length;
   const erlang = [
     // A node that lost power is noticed after this many seconds; the default is 60.
     `-kernel net_ticktime ${netTickSeconds}`,

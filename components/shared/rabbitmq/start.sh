@@ -24,12 +24,8 @@ healthy() {
 }
 
 mapfile -t files < <(param files)
-mapfile -t agreed < <(param agreed)
 
 # A node with a new cookie, or with TLS, waits for the others to have it too. So it must not hold the lock meanwhile.
-disagrees() {
-  if [[ -e $STEP_STATE/started/rabbitmq-cluster ]]; then ! is_noted rabbitmq-cluster "$(fingerprint "${agreed[@]}")"; else [[ -e /etc/rabbitmq/between-nodes.config ]]; fi
-}
 if disagrees; then with_restart_lock() { "$@"; }; fi
 units_running rabbitmq-server.service "${files[@]}"
 checking || fingerprint "${agreed[@]}" | write_state started/rabbitmq-cluster

@@ -40,6 +40,16 @@ def has_local_disks(context: Any, instance: Any) -> bool:
     return conf.CONF.libvirt.images_type != "rbd" and not only_volumes(context, instance)
 
 
+def has_other_volumes(context: Any, instance: Any) -> bool:
+    """Than those in Ceph."""
+    import json
+
+    from nova import objects
+
+    volumes = [each for each in objects.BlockDeviceMappingList.get_by_instance_uuid(context, instance.uuid) if each.is_volume]
+    return any((json.loads(each.connection_info or "null") or {}).get("driver_volume_type") != "rbd" for each in volumes)
+
+
 def forget_attachments(context: Any, instance: Any) -> None:
     """Nova knows only the destination's by now. With those of the source, Cinder would refuse a third."""
     from nova import objects
@@ -60,8 +70,11 @@ def end_copies(context: Any, instance: Any, *, is_evacuation: bool = False) -> N
     unfinished = {"instance_uuid": instance.uuid, "migration_type": "live-migration", "source_compute": instance.host, "status": "running"}
     for migration in objects.MigrationList.get_by_filters(context, unfinished):
         host = migration.dest_compute
-        # One that is forced down was fenced.
-        if not objects.Service.get_by_compute_host(context, host).forced_down:
+        service = objects.Service.get_by_compute_host(context, host)
+        # One that is forced down was fenced, or has only lost its disks in Ceph.
+        if "cut off" in (service.disabled_reason or "") and has_other_volumes(context, instance):
+            raise exception.MigrationError(reason=f"it may run on {host}, which still reaches one of its volumes")
+        if not service.forced_down:
             # Nova's own client wouldn't wait for the end.
             target = oslo_messaging.Target(topic="compute", server=host, version="6.0")
             call = rpc.get_client(target, serializer=NovaObjectSerializer()).call

@@ -45,7 +45,7 @@ def starts_beside_a_copy():
         service.Service.start(daemon)
     with (
         mock.patch.object(objects.MigrationList, "get_by_filters", return_value=[mock.Mock(dest_compute="there")]),
-        mock.patch.object(objects.Service, "get_by_compute_host", return_value=mock.Mock(forced_down=False)),
+        mock.patch.object(objects.Service, "get_by_compute_host", return_value=mock.Mock(disabled_reason=None, forced_down=False)),
         mock.patch("nova.rpc.get_client", **{"return_value.call.side_effect": amqpdriver.oslo_messaging.MessagingTimeout("")}),
     ):
         daemon.manager._init_instance(None, mock.Mock(host="here"))

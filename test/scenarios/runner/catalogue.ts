@@ -27,6 +27,17 @@ const AMPHORAE = {
   covers: ["components/openstack/octavia"],
 };
 
+const ROOMS = {
+  hosts: ["west2", "witness"],
+  covers: [
+    "components/ha",
+    "components/shared",
+    "components/openstack/instance-ha",
+    "components/openstack/self-fencing",
+    "scripts/lab/rooms.sh",
+  ],
+} as const;
+
 /** cmp2 also stands for the site's other servers. No time server answers there, so the controllers agree on a time. */
 const PRODUCTION = {
   hosts: ["cmp1", "cmp2"],
@@ -106,6 +117,10 @@ const DECLARED = {
   restore: { ...PRODUCTION, server: true, memoryGiB: 1.5, covers: ["components/operations/backup", "components/operations/restore", "cli/commands/restore.ts", "cli/operations/records"], shows: "All controllers lose their system disks. After a restore and its repair, no volume has lost data" },
   updates: { ...PRODUCTION, server: true, spendsLab: true, memoryGiB: 1, covers: ["components/operations/updates", "components/procedures/rollout.ts", "cli/commands/update.ts"], shows: "An update of five hosts' packages stops at a failure, and resumes under load" },
 
+  "rooms-move": { server: true, memoryGiB: 4.5, covers: ROOMS.covers, shows: "A cloud with a running server moves to two rooms and a witness" },
+  "rooms-faults": { ...ROOMS, server: true, memoryGiB: 0.5, shows: "A room loses power, its link, or all contact. Its server starts in the other, and never writes twice" },
+  "rooms-drill": { ...ROOMS, memoryGiB: 0.5, covers: [...ROOMS.covers, "cli/operations/drill"], shows: "`drill` cuts the link between the rooms, and switches off each" },
+
   join: { server: true, memoryGiB: 5.5, covers: [...HOST_LIFE, ...FAILOVER], shows: "Two controllers join a cloud with a running server, and no host is fenced" },
   retire: { hosts: ["ctl4", "ctl5"], server: true, spendsLab: true, memoryGiB: 0.5, covers: [...HOST_LIFE, ...FAILOVER], shows: "Five controllers become three in one `up`, while a server runs on one that retires" },
 
@@ -136,6 +151,7 @@ export const LISTS: Readonly<Record<string, readonly string[]>> = {
   operations: ["purge", "usage", "logs", "backup", "monitoring", "drill", "restore", "updates"],
   package: ["program", "extensions"],
   release: [...CLOUD, "blackout", "encryption", "heat", "smoke", "compute-host"],
+  rooms: ["rooms-move", "rooms-faults", "rooms-drill"],
   tenants: ["actions", "zones", "defaults", "removal", "roles-optional", "services", "panels", "services-ha", "backup-bucket", "unfinished", "images", "failover"],
 } satisfies Record<string, readonly Name[]>;
 

@@ -10,10 +10,24 @@ const ADDED_HOSTS = {
   cmp2: { roles: ["compute"], id: 22, failureDomain: "rack2" },
   ctl4: { roles: ["controller"], id: 14, failureDomain: "rack4" },
   ctl5: { roles: ["controller"], id: 15, failureDomain: "rack5" },
+  west2: { roles: ["controller", "storage"], id: 16, failureDomain: "west" },
+  witness: { roles: ["witness"], id: 19, failureDomain: "office" },
 } as const;
 type AddedHost = keyof typeof ADDED_HOSTS;
 
 export const addedHost = (name: AddedHost): Host => ({ name, ...ADDED_HOSTS[name] });
+
+const ROOMS: Options = { ctl1: "east", ctl2: "east", ctl3: "west" };
+
+/** With the witness, the first three are in two rooms. They keep their zone, because they may have servers. */
+export const inRooms = (hosts: readonly Host[]): readonly Host[] =>
+  hosts.some(({ name }) => name === "witness")
+    ? hosts.map((host) =>
+        host.name in ROOMS
+          ? { ...host, availabilityZone: "nova", failureDomain: ROOMS[host.name] }
+          : host,
+      )
+    : hosts;
 
 /** The runner sets these as a scenario declares them, and otherwise as `init` wrote them. A scenario may leave them changed. */
 const MANAGED = [
@@ -76,7 +90,7 @@ export function target(first: Options, now: Options, needs: Needs): Options {
     ...(host.name === "ctl3" && needs.zone && { availabilityZone: needs.zone }),
     ...countersOf(hostsIn(now).find(({ name }) => name === host.name)),
   }));
-  return { ...options, hosts };
+  return { ...options, hosts: inRooms(hosts) };
 }
 
 /** `host activate` spells out the default. */

@@ -29,7 +29,7 @@ import {
 
 /** Load balancers in servers (docs/load-balancers.md). It is made only of what `openstack-ha/extend` exports. */
 
-const FOLDER = "/usr/local/lib/openstack-ha/amphora";
+export const FOLDER = "/usr/local/lib/openstack-ha/amphora";
 const CONF = "/etc/octavia/octavia.conf";
 /** start.sh writes these two. */
 const IDS = "/etc/octavia/amphora-ids.conf";

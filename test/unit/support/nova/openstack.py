@@ -13,7 +13,8 @@ FOLDER = os.environ["FOLDER"]
 SERVERS = os.path.join(FOLDER, "servers")
 SERVICES = {
     host: types.SimpleNamespace(
-        id=host, host=host, status="enabled", state="up", disabled_reason=None, is_forced_down=False, updated_at=0
+        id=host, host=host, status="enabled", state="up", disabled_reason=None, is_forced_down=False, updated_at=0,
+        availability_zone="west" if host < "cmp4" else "east",
     )
     for host in os.environ["HOSTS"].split()
 }
@@ -25,7 +26,7 @@ DETAILS = loads(pathlib.Path(FOLDER, "details").read_text(encoding="utf-8"))
 
 def described(server, task):
     usual = {"metadata": {}, "vm_state": "active", "task_state": task, "power_state": 1, "image": {"id": "debian"}, "ephemeral": 0}
-    found = types.SimpleNamespace(id=server, **{"name": server, "project_id": "a user's", **usual, **DETAILS.get(server, {})})
+    found = types.SimpleNamespace(id=server, **{"name": server, "project_id": "a user's", "attached_volumes": [], **usual, **DETAILS.get(server, {})})
     found.root_device_name = "/dev/vda"
     found.flavor = types.SimpleNamespace(ephemeral=found.ephemeral, extra_specs=getattr(found, "extra_specs", {}))
     return found
@@ -53,8 +54,10 @@ class Compute:
         tasks = {server: "rebuild_spawning" for server, since in asked.items() if time.monotonic() < since + SLOW}
         return [described(server, tasks.get(server)) for server in found]
 
-    def get(self, path):
+    def get(self, path, microversion="2.90"):
         found = {"migrations": []}
+        if microversion == "2.96":
+            found = {"server": {"pinned_availability_zone": DETAILS.get(path.split("/")[2], {}).get("zone")}}
         if path.endswith("/os-volume_attachments"):
             found = {"volumeAttachments": [{"device": each} for each in DETAILS.get(path.split("/")[2], {}).get("devices", [])]}
         return types.SimpleNamespace(json=lambda: found, status_code=200, raise_for_status=lambda: None)
@@ -89,4 +92,6 @@ class Compute:
 
 
 def connect(**_):
-    return types.SimpleNamespace(compute=Compute())
+    # A volume's id is its place.
+    volumes = types.SimpleNamespace(get_volume=lambda volume: types.SimpleNamespace(host=volume))
+    return types.SimpleNamespace(block_storage=volumes, compute=Compute())
