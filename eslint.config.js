@@ -18,7 +18,7 @@ const FLOORS = {
   components:
     "util config secrets core security release access hosts ha shared openstack operations engine guards " +
     "procedures migration services cloud extend index",
-  cli: "outcome terminal progress templates project operations import backups kolla describe-site commands program main",
+  cli: "outcome terminal progress templates project operations import backups failover kolla describe-site commands program main",
 };
 
 /** These floors are tools of their own. Outside their folders, they import only what begins like this. */

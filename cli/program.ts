@@ -363,6 +363,20 @@ command("restore [name...]", "bring back deleted servers, volumes or single disk
 command("check", "restore a sample and compare it, then remove old backups", serverBackup);
 command("password", "print the password that encrypts them", serverBackup);
 command(
+  "failover [name...]",
+  "at the second site: take over these servers, or all that it has copies of",
+)
+  .option("--test", "only boot clones of the copies, in projects without a way outside")
+  .addOption(new Option("--list", "only list the servers and their copies").conflicts("test"))
+  .addOption(
+    new Option(
+      "--force",
+      "although the other site answers, don't ask it for a last copy",
+    ).conflicts(["list", "test"]),
+  )
+  .option("--output <file>", "the test's result, in Markdown (default: failover-STACK-DATE.md)")
+  .option(...YES);
+command(
   "undelete [name...]",
   "bring back deleted volumes or servers' disks. Without a name, list them",
 )

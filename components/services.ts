@@ -77,6 +77,8 @@ import { metricsProxy } from "./operations/metrics-proxy/metrics-proxy";
 import { prometheus } from "./operations/prometheus/prometheus";
 import { release } from "./operations/release/release";
 import { restore } from "./operations/restore/restore";
+import { options as secondSiteOptions } from "./operations/second-site/options";
+import { secondSite } from "./operations/second-site/second-site";
 import { options as serverBackupOptions } from "./operations/server-backup/options";
 import { serverBackup } from "./operations/server-backup/server-backup";
 import { serverHold } from "./operations/server-hold/server-hold";
@@ -158,6 +160,7 @@ const ALL = {
   undelete,
   "server-hold": serverHold,
   "server-backup": serverBackup,
+  "second-site": secondSite,
   "audit-trail": auditTrail,
   "metrics-proxy": metricsProxy,
   exporters,
@@ -203,6 +206,7 @@ const OPTIONS = {
   backup: backupOptions,
   undelete: undeleteOptions,
   "server-backup": serverBackupOptions,
+  "second-site": secondSiteOptions,
   "audit-trail": auditOptions,
   exporters: exportersOptions,
 };

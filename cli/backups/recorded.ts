@@ -11,9 +11,11 @@ import type { Catalogue, Entry } from "./stored";
 
 /** Answers from backups what an import asks a cloud. So one reader describes the servers of both. */
 
-/** The time of a backup says nothing about what is restored from it. */
+/** The time of a backup says nothing about what is restored from it. Nor does the mark of a server with a second site. */
 export const withoutTime = (metadata: ApiVolume["metadata"]): ApiVolume["metadata"] =>
-  Object.fromEntries(Object.entries(metadata).filter(([key]) => key !== "backup_last"));
+  Object.fromEntries(
+    Object.entries(metadata).filter(([key]) => key !== "backup_last" && key !== "second_site"),
+  );
 
 /** An import can't read what is encrypted, shared or ephemeral. A backup has it like any other disk. */
 function plainServer({ records: { server } }: Entry): ApiServer[] {

@@ -73,7 +73,7 @@ async function restoredBefore(admin: OpenStack): Promise<(choice: Choice) => boo
 }
 
 /** With the import's marks, the next restore would take them for its own copies, although users have written to them. */
-async function unmark({ admin }: Target, { projects }: Plan): Promise<void> {
+export async function unmark({ admin }: Target, { projects }: Plan): Promise<void> {
   for (const project of projects) {
     const { id } = (await findProject(admin, project))!;
     for (const port of await neutron(admin, "ports", { project_id: id }))

@@ -31,6 +31,7 @@ interface Users extends Partial<
     | "ldap"
     | "monitoring"
     | "openid"
+    | "secondSite"
     | "serverBackups"
     | "services"
     | "volumeBackends"
@@ -53,6 +54,7 @@ export function givenSecrets(users: Users): string[] {
     ...backupSecrets(users),
     ...(backup?.accessKey ? ["backup-bucket"] : []),
     ...(users.serverBackups?.accessKey ? ["server-backup-bucket"] : []),
+    ...(users.secondSite ? ["second-site"] : []),
     ...(monitoring?.receivers ?? []).flatMap((each) => receiverSecret(each) ?? []),
     ...(ldap?.bindDn ? ["ldap-bind"] : []),
     ...(openid ? ["openid-client"] : []),
@@ -69,6 +71,9 @@ export function givenSecrets(users: Users): string[] {
 export function flawOf(name: string, value: string): [what: string, fix: string] | undefined {
   if (CEPH_KEYS.includes(name) && !/^A[A-Za-z0-9+/]{37,}={0,2}$/.test(value))
     return ["the value is not a key of Ceph", "set what `ceph auth print-key client.USER` prints"];
+  // Anybody who records a connection can try values without asking.
+  if (name === "second-site" && (value.length < 32 || new Set(value).size < 12))
+    return ["the value can be guessed", "set what `openssl rand -base64 32` prints"];
   return /^[^\p{Cc}]+$/u.test(value)
     ? undefined
     : ["the value is empty, or has a line break", "set it again, on one line"];

@@ -6,7 +6,7 @@ import { type Candidate, checkNames, type Report } from "./rules";
 import { read } from "./tls";
 import { parseRecord } from "./update-record";
 
-/** The rules for `backup`, `logs`, `monitoring`, `release`, `serverBackups`, `undelete` and `updates`. */
+/** The rules for `backup`, `logs`, `monitoring`, `release`, `secondSite`, `serverBackups`, `undelete` and `updates`. */
 export function checkOperations(candidate: Candidate, report: Report, warn: Report): void {
   const { backup, logs, serverBackups } = candidate.settings;
   for (const [name, block] of Object.entries({ backup, logs, serverBackups }))
@@ -14,6 +14,7 @@ export function checkOperations(candidate: Candidate, report: Report, warn: Repo
   checkRepositories(candidate, report);
   checkDisksInCeph(candidate, report);
   checkServerBackups(candidate, report);
+  checkSecondSite(candidate, report);
   checkReceivers(candidate, report);
   checkUpdates(candidate, report);
   checkRelease(candidate, report, warn);
@@ -45,16 +46,23 @@ function checkRepositories(
     );
 }
 
-/** Backups need it too: their snapshots would keep Nova and Cinder from removing a disk. */
+export const takesSnapshots = ({ secondSite, serverBackups }: Cloud): boolean =>
+  serverBackups !== undefined || secondSite !== undefined;
+
+/** Backups and copies need it too: their snapshots would keep Nova and Cinder from removing a disk. */
 export const keepsDeleted = (cloud: Cloud): boolean =>
   cloud.ceph.enabled &&
   hasCompute(cloud.hosts) &&
-  (cloud.undelete.keepHours > 0 || cloud.serverBackups !== undefined);
+  (cloud.undelete.keepHours > 0 || takesSnapshots(cloud));
 
 function checkDisksInCeph({ named, settings, shape }: Candidate, report: Report): void {
-  const { ceph, serverBackups, undelete } = settings;
+  const { ceph, secondSite, serverBackups, undelete } = settings;
   if (!ceph || !shape || (ceph.enabled && hasCompute(shape.hosts))) return;
-  const asked = { serverBackups, undelete: named.includes("undelete") && undelete?.keepHours };
+  const asked = {
+    secondSite,
+    serverBackups,
+    undelete: named.includes("undelete") && undelete?.keepHours,
+  };
   for (const [name, isAsked] of Object.entries(asked))
     if (isAsked) report(name, "the cloud has no servers (VMs) with disks in Ceph", "remove it");
 }
@@ -77,6 +85,11 @@ function checkServerBackups({ settings: { serverBackups } }: Candidate, report: 
       `${first!} is the default already`,
       "remove it from one",
     );
+}
+
+function checkSecondSite({ settings: { secondSite, vips } }: Candidate, report: Report): void {
+  if (secondSite && Object.values(vips ?? {}).includes(secondSite.address))
+    report("secondSite.address", "is this cloud's own VIP", "write the other cloud's public VIP");
 }
 
 const OF_TYPE: Readonly<Record<Receiver["type"], readonly string[]>> = {

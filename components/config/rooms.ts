@@ -118,11 +118,18 @@ function checkOptions({ settings: { ceph, fencing } }: Candidate, report: Report
     );
 }
 
-function checkBalance(rooms: ReadonlyMap<string, readonly PlacedHost[]>, report: Report, warn: Report): void {
+function checkBalance(
+  rooms: ReadonlyMap<string, readonly PlacedHost[]>,
+  report: Report,
+  warn: Report,
+): void {
   const count = (counts: (host: PlacedHost) => boolean): [string, number][] =>
     [...rooms].map(([room, hosts]) => [room, hosts.filter(counts).length]);
   const controllers = count(({ roles }) => roles.includes("controller"));
-  const [fewer, more] = controllers.map(([, each]) => each).sort((a, b) => a - b) as [number, number];
+  const [fewer, more] = controllers.map(([, each]) => each).sort((a, b) => a - b) as [
+    number,
+    number,
+  ];
   // One more is the way to exchange a controller.
   const note = fewer > 0 && more === fewer + 1 ? warn : report;
   if (fewer === 0 || more > fewer)

@@ -615,6 +615,26 @@ that runs each revision twice.`,
 and Nova makes 20 calls to start a server. Proposal: wait for an event, or begin with a short pause and raise it.`,
   },
   {
+    name: "second_site",
+    daemons: ["nova-compute"],
+    when: ({ secondSite }) => secondSite !== undefined,
+    expects: {
+      "nova/compute/manager.py": [
+        "from nova.compute import power_state",
+        "from nova.compute import vm_states",
+        "def _resume_guests_state(self, context, instance, net_info)",
+        "self._resume_guests_state(context, instance, net_info)",
+      ],
+    },
+    what: "after a boot, nova-compute leaves a server off that is copied to a second site.",
+    why: "[that site may have taken it over](second-site.md#when-the-first-site-returns). Its answer starts the server.",
+    drop: "when Nova can choose for each server whether it starts after a boot.",
+    report: `resume_guests_state_on_host_boot holds for all servers of a host. A server that is replicated to another cloud must not start before that
+cloud has been asked.
+
+Proposal: honour a key of the server's system metadata that leaves it stopped.`,
+  },
+  {
     name: "tls_errors",
     daemons: [],
     alsoIn: "all daemons",

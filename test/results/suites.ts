@@ -35,7 +35,7 @@ export const SUITES: Readonly<Record<string, Described>> = {
   upgrade: { where: "lab", covers: ["test/upgrade", "cli", ...HOSTS], shows: "A running lab of the last release, with a server and a volume, moves to this code" },
   security: { where: "lab", covers: ["test/security", "test/openstack", "test/upgrade", "cli", ...HOSTS], shows: "Under load: TLS, renewed certificates, a new seed, the upgrade to 2026.1, and its way back" },
   moving: { where: "lab", covers: ["test/moving", ...IMPORT], shows: "A project moves between two labs while its server writes, from snapshots and by a full copy" },
-  "second-site": { where: "lab", covers: ["test/second-site", "cli/backups", "components/operations", ...IMPORT], shows: "A bucket with Object Lock outlives an intruder, and a new cloud restores a project from it" },
+  "second-site": { where: "lab", covers: ["test/second-site", "cli/backups", "cli/failover", "components/operations", ...IMPORT], shows: "A new cloud restores a project from a bucket that outlived an intruder. A server fails over to a second cloud, and back" },
   volumes: { where: "emulated", covers: ["test/volumes", "components/openstack", "examples"], shows: "Cinder's and Nova's drivers attach volumes of LVM and NFS, also with multipath, on one host without the APIs" },
   libvirt: { where: "emulated", covers: ["test/libvirt", "components/hosts/libvirt.ts", "scripts/vm"], shows: "A virtual machine is created, changed, protected, replaced and removed" },
   "vm-three": { where: "emulated", covers: ["test/vm", ...HOSTS], shows: "Three controllers with Keystone and the timers of real servers: `fence_virsh`, SBD, a clock that jumps" },

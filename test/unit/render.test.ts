@@ -52,9 +52,9 @@ for (const { name } of clouds) {
   });
 }
 
-/** One cloud can't have them all. examples/ has them, and layouts.test.ts checks their files. */
+/** One cloud can't have them all. examples/ has them, and layouts.test.ts checks their files. second-site.test.ts has the second site. */
 const OF_LAYOUTS =
-  /^(?:networks\.(?:api|migration|replication|\w+\.routes)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|volumeBackends|volumeBackups)/;
+  /^(?:networks\.(?:api|migration|replication|\w+\.routes)|ldap|openid|glance|ceph\.(?:enabled|external|deviceClass|tiers)|nova\.disks|neutron\.distributed|physicalNetworks|providerNetworks|secondSite|volumeBackends|volumeBackups)/;
 
 test("the cloud of five sets every option there is, and none to its default", (t) => {
   const same: string[] = [];

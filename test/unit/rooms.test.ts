@@ -59,7 +59,11 @@ for (const [what, given, expected] of [
   ["a witness in a room", options({ far: ["East", ["witness"]] }), /fail with that room/],
   ["a host in no room", options({ e3: [undefined, ["compute"]] }), /name the host's room/],
   ["a third room", options({ e3: ["north", ["compute"]] }), /got east, north, west/],
-  ["unequal controllers", options({ e2: ["east", ALL], e3: ["east", ALL] }), /got 3 in east and 1 in west/],
+  [
+    "unequal controllers",
+    options({ e2: ["east", ALL], e3: ["east", ALL] }),
+    /got 3 in east and 1 in west/,
+  ],
   ["one storage host in a room", options({ w2: undefined }), /storage hosts in west.*got 1/],
   [
     "the drain of one of two",

@@ -11,7 +11,8 @@ export const isGood = ({ outcome }: Result): boolean =>
   outcome === "passed" || outcome === "skipped";
 
 /** One page of Markdown. Pure. */
-export function resultPage(
+export function resultTable(
+  title: string,
   { hosts, release, stack }: Cloud,
   version: string,
   began: Date,
@@ -19,14 +20,23 @@ export function resultPage(
 ): string {
   const cell = (text: string): string => printable(text).replace(/[\\`*_[\]<>|&]/g, "\\$&");
   const bad = results.filter((each) => !isGood(each)).length;
-  return `# Drill of ${stack}: ${bad === 0 ? "passed" : `${bad} of ${results.length} not passed`}
+  return `# ${title} ${stack}: ${bad === 0 ? "passed" : `${bad} of ${results.length} not passed`}
 
 ${began.toISOString().slice(0, 16).replace("T", " ")} UTC. ${plural(hosts.length, "host")}, OpenStack ${release}, openstack-ha ${version}.
 
 | trial | result | what happened |
 | --- | --- | --- |
-${results.map(({ detail, outcome, title }) => `| ${title} | ${outcome} | ${cell(detail)} |`).join("\n")}
+${results.map(({ detail, outcome, title }) => `| ${cell(title)} | ${outcome} | ${cell(detail)} |`).join("\n")}
+`;
+}
 
+export function resultPage(
+  cloud: Cloud,
+  version: string,
+  began: Date,
+  results: readonly Result[],
+): string {
+  return `${resultTable("Drill of", cloud, version, began, results)}
 No program can do these, so do them yourself:
 
 - Pull one cable of each bond. \`./cloud status\` has to stay healthy.

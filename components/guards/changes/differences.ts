@@ -52,14 +52,15 @@ function compare(
 
 const joined = (name: string, key: string): string => (name ? `${name}.${key}` : key);
 
+/** Servers of two projects can have one name. */
+const keyOf = ({ alias, cidr, disk, name, project, to }: Options): string =>
+  [project, name ?? cidr ?? disk ?? alias ?? to].filter(Boolean).map(String).join("/");
+
 /** A list is compared by its entries, whatever their order. */
 function partsOf(value: unknown): Options | undefined {
   if (!Array.isArray(value)) return isMap(value) ? value : undefined;
   return Object.fromEntries(
-    value.map((each: unknown) => [
-      String(isMap(each) ? (each.name ?? each.cidr ?? each.disk ?? each.alias ?? each.to) : each),
-      each,
-    ]),
+    value.map((each: unknown) => [isMap(each) ? keyOf(each) : String(each), each]),
   );
 }
 

@@ -281,6 +281,11 @@ export const MEANINGS: Meanings = {
       },
     },
   },
+  secondSite: {
+    ...needsConsent(WHOLE, "no server is copied any more, and none can fail over", removed),
+    ...restarts("address everyMinutes sendMiB"),
+    servers: { ...needsConsent(WHOLE, "the second site deletes its copies after a day", removed), ...restarts("project domain name") },
+  },
   monitoring: {
     ...needsConsent("enabled prometheus", "the cloud sends no more alerts", unlessNone("monitoring.receivers", switchedOff)),
     ...needsConsent("keepDays keepGiB", "Prometheus deletes older metrics", lowered),

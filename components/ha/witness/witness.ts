@@ -24,6 +24,7 @@ export const witness: Service = {
   name: "witness",
   layer: "ha",
   roles: ["witness"],
+  needsCompute: true,
   when: hasWitness,
   mode: "active/passive",
   manager: "systemd",

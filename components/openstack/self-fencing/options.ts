@@ -5,6 +5,7 @@ export const options = {
     "ceph-self-fencing": {
       kind: "cephx",
       meaning: "cuts a silent host off from its disks in Ceph",
+      fixed: true,
     },
   },
 } satisfies ServiceOptions;

@@ -1,9 +1,14 @@
 """Goes through a disk in pieces, with a few under way."""
 
+import threading
+import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Executor, Future
+from contextlib import suppress
 from typing import Any
+
+import rbd
 
 # A disk is looked at a GiB at a time, so its size doesn't count for memory.
 REGION = 1 << 30
@@ -52,3 +57,23 @@ def ahead[T, R](threads: Executor, work: Callable[[T], R], things: Iterable[T]) 
     finally:
         for future in waiting:
             future.exception()
+
+
+class Pace:
+    """Limits the reads from Ceph."""
+
+    def __init__(self, bytes_per_second: int) -> None:
+        self.rate, self.free, self.read, self.lock = bytes_per_second, 0.0, 0, threading.Lock()
+
+    def __call__(self, count: int) -> None:
+        with self.lock:
+            now = time.monotonic()
+            start = max(self.free, now)
+            self.free, self.read = start + count / self.rate, self.read + count
+        time.sleep(start - now)
+
+
+def parent_of(image: Any) -> str | None:
+    with suppress(rbd.ImageNotFound):
+        return str(image.parent_id())
+    return None

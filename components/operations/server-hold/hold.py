@@ -5,6 +5,7 @@ The connection is standard input. Its first line names the server and its images
 the end of the connection. NOTE records what may have to be undone, and systemd runs `release` when this has ended, however it did.
 """
 
+import fcntl
 import json
 import os
 import socket
@@ -62,6 +63,8 @@ class Hold:
     def take(self, server: str, images: list[str], seconds: float) -> str:
         self.undo = {"server": server}
         self.find()
+        # Until this process ends. Of a backup and a copy for a second site, one would resume the server while the other needs it still.
+        fcntl.flock(os.open(self.note.with_name(self.domain.UUIDString()), os.O_CREAT | os.O_WRONLY, 0o600), fcntl.LOCK_EX)
         if not self.domain.isActive():
             return "off"
         description = ET.fromstring(self.domain.XMLDesc())

@@ -1,4 +1,5 @@
 import type { Cloud } from "../../config";
+import { takesSnapshots } from "../../config/operations";
 import { type Check, scriptFile, sortedJson, withParams } from "../../core/document";
 import {
   CONTROLLERS_ONLY,
@@ -37,7 +38,7 @@ export const serverHold: Service = {
   roles: ["compute"],
   rare: true,
   needsCompute: true,
-  when: (cloud) => cloud.serverBackups !== undefined,
+  when: takesSnapshots,
   mode: "per host",
   manager: "systemd",
   why: "holds a server (VM) still while a backup takes snapshots of its disks, and lets it go after 10 s at most",

@@ -35,6 +35,7 @@ export const arbitrator: Service = {
   name: "arbitrator",
   layer: "shared",
   roles: ["witness"],
+  needsCompute: true,
   when: hasWitness,
   mode: "active/passive",
   manager: "systemd",

@@ -2,10 +2,12 @@
 
 import json
 import re
+import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-BASE = "http://127.0.0.1:5000"
+PORT, FILE = sys.argv[1:] or ("5000", "/tmp/cloud.json")
+BASE = f"http://127.0.0.1:{PORT}"
 TYPES = ("compute", "image", "key-manager", "network", "volumev3")
 
 
@@ -30,6 +32,7 @@ class Api(BaseHTTPRequestHandler):
         if not self.path.endswith("/auth/tokens"):
             with open("/tmp/posted", "a") as file:
                 print(self.path, body, file=file)
+            self.change_server(json.loads(body))
             return self.send(200, {})
         catalog = [
             {"type": each, "endpoints": [{"interface": "internal", "region": "RegionOne", "url": f"{BASE}/{each}"}]} for each in TYPES
@@ -37,8 +40,26 @@ class Api(BaseHTTPRequestHandler):
         token = {"catalog": catalog, "expires_at": "2100-01-01T00:00:00Z", "methods": ["password"], "project": {"id": "service"}}
         return self.send(201, {"token": token}, **{"X-Subject-Token": "token"})
 
+    def change_server(self, body):
+        """Until the next /tmp/cloud.json."""
+        _, _, kind, id, part = [*self.path.split("/"), "", ""][:5]
+        if kind != "servers":
+            return
+        server, action = Api.cached[1]["servers"][id], next(iter(body))
+        if part == "metadata":
+            server["metadata"] |= body["metadata"]
+        elif action in ("lock", "unlock"):
+            server |= {"locked": action == "lock", "locked_reason": (body[action] or {}).get("locked_reason")}
+        elif action in ("os-start", "os-stop"):
+            # No QEMU runs, so a snapshot needs no host.
+            server |= (
+                {"status": "ACTIVE", "OS-EXT-STS:power_state": 1}
+                if action == "os-start"
+                else {"status": "SHUTOFF", "OS-EXT-STS:power_state": 4}
+            )
+
     def do_GET(self):
-        file = Path("/tmp/cloud.json")
+        file = Path(FILE)
         if Api.cached[0] != file.stat().st_mtime_ns:
             Api.cached = file.stat().st_mtime_ns, json.loads(file.read_text())
         cloud = Api.cached[1]
@@ -58,4 +79,4 @@ class Api(BaseHTTPRequestHandler):
         return self.send(200, {key: list(things.values())[start : start + 50], f"{key}_links": links})
 
 
-ThreadingHTTPServer(("127.0.0.1", 5000), Api).serve_forever()
+ThreadingHTTPServer(("127.0.0.1", int(PORT)), Api).serve_forever()

@@ -41,7 +41,10 @@ export class Disks {
     const image = await hostImage(plan, "ctl1", (image) => {
       image.install([...DISK_PACKAGES, "fuse3", "python3-fusepy", "restic"]);
       for (const document of documentsOn(plan, "ctl1"))
-        if (document.files && ["server-backup", "undelete"].includes(document.step.service))
+        if (
+          document.files &&
+          ["second-site", "server-backup", "undelete"].includes(document.step.service)
+        )
           image.must(RUNNER, filesOnly(document));
       const { mgr, mon, osd } = capabilities(cloud).cinder;
       const words = [secretOf(plan, "ctl1", "ceph-cinder"), mon!, mgr!, osd!].map(quoted).join(" ");
@@ -152,6 +155,8 @@ ${code}`,
       ...{ image: { id: "debian" }, flavor: { disk: 1, ephemeral: 0 }, key_name: null },
       "OS-EXT-SRV-ATTR:host": "cmp1",
       "OS-EXT-SRV-ATTR:root_device_name": "/dev/vda",
+      locked: false,
+      "OS-EXT-STS:power_state": 4,
       "OS-EXT-STS:task_state": null,
       "OS-EXT-STS:vm_state": "stopped",
       "OS-SRV-USG:launched_at": "2026-01-01T00:00:00.000000",
@@ -182,8 +187,8 @@ rbd import --no-progress /tmp/luks volumes/volume-${id}`);
   }
 
   /** A command of qemu-io, on what a guest would see. */
-  inside(id: string, key: string, command: string): string {
-    const disk = `driver=luks,key-secret=key,file.driver=rbd,file.pool=volumes,file.image=volume-${id}`;
+  inside(id: string, key: string, command: string, pool = "volumes"): string {
+    const disk = `driver=luks,key-secret=key,file.driver=rbd,file.pool=${pool},file.image=volume-${id}`;
     return this.image.must(
       `qemu-io --object secret,id=key,data=${key} --image-opts ${disk} -c '${command}'`,
     );

@@ -12,6 +12,8 @@ type Json = dict[str, Any]
 # Properties of servers, volumes and projects.
 CHOICE, LAST = "backup_policy", "backup_last"
 NONE = "none"
+# The reason for the lock on a standby, whose disks the other site writes.
+STANDBY = "openstack-ha: it runs at the other site"
 NETWORKING = ("floatingips", "networks", "ports", "rbac-policies", "routers", "security-groups", "subnets")
 
 
@@ -92,7 +94,7 @@ class Cloud(Apis):
         known = [each for each in wishes if each == NONE or each in self.config["policies"]]
         # A mistyped name must not cost the backups.
         chosen = known[0] if known and (known[0] == wishes[0] or known[0] != NONE) else self.config["default"]
-        item.policy = None if chosen == NONE else chosen
+        item.policy = None if chosen == NONE or item.record.get("locked_reason") == STANDBY else chosen
         if wishes[:1] != known[:1]:
             item.remark = f"there is no policy {wishes[0][:40]}"
         outside = [disk["name"] for disk in item.disks if not disk["pool"]]

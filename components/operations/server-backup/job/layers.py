@@ -47,7 +47,7 @@ def plan(image: Any, stored: Layers, since: str | None, run: str) -> tuple[Layer
     return kept, new
 
 
-def encode(image: Any, region: int, since: str | None, threads: Executor, pace: Callable[[int], None]) -> Iterator[bytes]:
+def records(image: Any, region: int, since: str | None, threads: Executor, pace: Callable[[int], None]) -> Iterator[bytes]:
     """It also reads what Ceph reports as discarded, which in a clone may be its parent's data again."""
 
     def read(piece: Extent) -> list[bytes]:
@@ -60,9 +60,13 @@ def encode(image: Any, region: int, since: str | None, threads: Executor, pace: 
             return [RECORD.pack(b"w", offset, length), data]
         return [RECORD.pack(b"z", offset, length)] if since else []
 
-    yield HEAD
     for parts in ahead(threads, read, pieces(changes(image, region, since))):
         yield from parts
+
+
+def encode(image: Any, region: int, since: str | None, threads: Executor, pace: Callable[[int], None]) -> Iterator[bytes]:
+    yield HEAD
+    yield from records(image, region, since, threads, pace)
     yield END
 
 
@@ -79,8 +83,8 @@ def decode(file: IO[bytes], region: int) -> Iterator[tuple[int, int, bytes | Non
         yield offset, length, data
 
 
-def apply(image: Any, region: int, files: Iterable[str], threads: Executor) -> None:
-    """Whatever the region has, it then has the data of these files."""
+def write_all(image: Any, found: Iterable[tuple[int, int, bytes | None]], threads: Executor) -> None:
+    """They must not overlap."""
 
     def write(record: tuple[int, int, bytes | None]) -> None:
         offset, length, data = record
@@ -89,9 +93,13 @@ def apply(image: Any, region: int, files: Iterable[str], threads: Executor) -> N
         else:
             image.write(data, offset)
 
+    for _ in ahead(threads, write, found):
+        pass
+
+
+def apply(image: Any, region: int, files: Iterable[str], threads: Executor) -> None:
+    """Whatever the region has, it then has the data of these files."""
     image.write_zeroes(*bounds(region, image.size()))
     for name in files:
         with open(name, "rb") as file:
-            # The records of one file never overlap.
-            for _ in ahead(threads, write, decode(file, region)):
-                pass
+            write_all(image, decode(file, region), threads)

@@ -2,20 +2,17 @@
 
 import json
 import secrets
-import threading
 import time
 from collections.abc import Generator, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
 from functools import partial
 from typing import Any
 
 import layers
 import moment
-import rbd
 from folder import LOST, File
 from inventory import Cloud, Item
-from pieces import AHEAD
+from pieces import AHEAD, Pace, parent_of
 from pools import PREFIX, Pools
 from repository import AT_ONCE, CATALOGUE, FORMAT, Repository
 
@@ -25,26 +22,6 @@ type Json = dict[str, Any]
 BATCH_GIB = 500
 # Snapshots of disks that no server uses, which Ceph's monitors number together.
 IDLE_AT_ONCE = 16
-
-
-class Pace:
-    """Limits the reads from Ceph."""
-
-    def __init__(self, bytes_per_second: int) -> None:
-        self.rate, self.free, self.read, self.lock = bytes_per_second, 0.0, 0, threading.Lock()
-
-    def __call__(self, count: int) -> None:
-        with self.lock:
-            now = time.monotonic()
-            start = max(self.free, now)
-            self.free, self.read = start + count / self.rate, self.read + count
-        time.sleep(start - now)
-
-
-def parent_of(image: Any) -> str | None:
-    with suppress(rbd.ImageNotFound):
-        return str(image.parent_id())
-    return None
 
 
 def paths(entry: Json) -> dict[str, int]:
