@@ -44,7 +44,7 @@ export async function operate(
       env: {
         ...env,
         PULUMI_DEBUG_COMMANDS: "true",
-        COLUMNS: String(process.stdout.columns || (process.env.COLUMNS ?? Infinity)),
+        COLUMNS: String(process.stdout.columns || (process.env.COLUMNS ?? 10_000)),
       },
       onOutput: progress.engine.onOutput,
       onStart: (started) => (child = started),
