@@ -125,7 +125,7 @@ test("five controllers outlive the loss of a rack of two, not of three", (t) => 
   t.deepEqual(messages("a a b b c"), []);
   t.deepEqual(messages("a a a a a"), []);
   t.deepEqual(messages("a a b b a"), [
-    "failure domain a: expected at most 2 of 5 controllers, got c0, c1, c4. Fix: place the controllers in three failure domains. Or add controllers-spread to acceptedRisks",
+    "failure domain a: expected at most 2 of 5 controllers, got c0, c1, c4. Fix: place the controllers in three failure domains, or in two with a witness (docs/two-rooms.md). Or add controllers-spread to acceptedRisks",
   ]);
 });
 

@@ -611,6 +611,23 @@ test.serial(
           ["cinder", "glance", "nova"].map((user) => [`ceph-${user}`, `${"A".repeat(38)}==`]),
         ),
       }),
+      await planOf({
+        ...readStackFile("Pulumi.laptop.yaml"),
+        hosts: [
+          ...["east", "east", "west", "west"].map((failureDomain, i) => ({
+            name: `${failureDomain}${i}`,
+            id: 11 + i,
+            roles: ["controller", "compute", "network", "storage"] as const,
+            failureDomain,
+          })),
+          { name: "witness", id: 21, roles: ["witness"], failureDomain: "office" },
+        ],
+        security: five.options.security,
+        services: ["barbican", "octavia"],
+        octavia: { amphora: true },
+        secondSite: { address: "203.0.113.10" },
+        secrets: { "second-site": "0123456789abcdefghijklmnopqrstuvwxyz" },
+      }),
     ];
     const steps = plans.flatMap(stepsOf).map(({ document }) => document);
     // Or taken away, where an option leaves it out.

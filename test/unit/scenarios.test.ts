@@ -41,7 +41,7 @@ test("CI's list needs no up, and less than the 14 GiB that CI asks for", (t) => 
 
 test("scenarios with the same needs follow each other on one lab", (t) => {
   const labs = chosen(["all"])
-    .filter((name) => name !== "join")
+    .filter((name) => !["join", "rooms-move"].includes(name))
     .map((name) => JSON.stringify(target(first, first, SCENARIOS[name]!)))
     .filter((lab, i, all) => lab !== all[i - 1]);
   t.is(new Set(labs).size, labs.length);

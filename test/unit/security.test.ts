@@ -40,7 +40,7 @@ test("each port says what protects it, and only these stay in clear text", (t) =
     .map(({ port }) => port);
   t.deepEqual(
     [...new Set(clear)].sort((a, b) => a - b),
-    [53, 123, 3260, 4369, 5354, 5555, 6081, 6789, 8406, 9200],
+    [53, 123, 3260, 4369, 5354, 5403, 5555, 6081, 6789, 8406, 8408, 9200],
   );
 });
 

@@ -15,7 +15,7 @@ import { clouds } from "./support/clouds";
 const parsed: readonly Cloud[] = [
   ...clouds.map(({ stack, options }) => parsedCloud(options, stack)),
   parsedCloud({ ...clouds[0]!.options, release: "2026.1" }, "newest"),
-  ...["existing-ceph", "two-ports", "two-servers"].map((name) =>
+  ...["existing-ceph", "two-ports", "two-rooms", "two-servers"].map((name) =>
     parsedCloud(readStackFile(`examples/${name}.yaml`), "site"),
   ),
   parsedCloud(

@@ -51,6 +51,8 @@ const FIXED = [
   "housekeeping",
   // It waits while the cloud is closed after a restore.
   "instance-ha",
+  // Its health check and its start know an arbitrator.
+  "mariadb",
   // It tells a server on a volume by its root disk.
   "nova-compute",
   // It loads its patch as all daemons do.
@@ -78,8 +80,8 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
     // Patches, and new alerts.
     ...stepsOf("barbican", "heat", "prometheus"),
     "exporters-start stdin",
-    // They load the renewed certificates.
-    ...stepsOf("mariadb", "rabbitmq"),
+    // It loads the renewed certificates.
+    "rabbitmq-configure stdin",
     ...["base-configure", "base-secrets", "metrics-proxy-start"].map((step) => `${step} stdin`),
   ],
 };
@@ -88,7 +90,20 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
 function fixedSteps(recording: string): string[] {
   // It probes its members at a port that it is given. Without TLS, nothing restarts for that.
   const probe = "ovn-start stdin";
-  return [...stepsOf(...FIXED), probe, ...(FIXED_IN[recording] ?? [])]
+  // Their scripts know a witness. Nothing restarts for that.
+  const voting = [
+    "ceph-bootstrap",
+    "ceph-verify",
+    "ovn-bootstrap",
+    "pacemaker-start",
+    "rabbitmq-start",
+  ];
+  return [
+    ...stepsOf(...FIXED),
+    probe,
+    ...voting.map((step) => `${step} stdin`),
+    ...(FIXED_IN[recording] ?? []),
+  ]
     .map((each) => `update ${each}`)
     .sort();
 }
