@@ -247,6 +247,13 @@ command("status", "show what needs attention, and check every service on every h
   .option("--all", "in a large cloud too, show every host and every line")
   .option("--wait <seconds>", "wait until all are healthy", wholeNumber, 0)
   .option(...JSON_);
+command("capacity", "show what is free, and whether all servers fit after the loss of a host")
+  .option(
+    "--why <server>",
+    'explain "No valid host": why each host refuses this server, by name or id',
+  )
+  .addOption(new Option("--all", "name every server that would stay down").conflicts("why"))
+  .option(...JSON_);
 command("drift [name...]", "find what changed on the hosts and in the API since the last up")
   .option("--repair", "run the drifted steps again, or only those named")
   .option("--no-cloud", "leave out the API")
@@ -293,6 +300,10 @@ program.commandsGroup("Operate:");
 command("update", "record the hosts' package updates in the stack, for review and the next up")
   .option("--lock", "only write the lock file of OpenStack's Python packages. It asks no host")
   .option("--to <time>", "the state of Debian's archive, such as 2026-12-01 (default: now)");
+command("balance", "show which live migrations would even out the compute hosts")
+  .addOption(new Option("--apply", "make them, one at a time").conflicts("json"))
+  .option(...YES)
+  .option(...JSON_);
 const FROM = [
   "--from <repository>",
   "how this machine reaches it (default: backup.repository)",

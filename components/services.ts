@@ -66,6 +66,8 @@ import { auditTrail } from "./operations/audit-trail/audit-trail";
 import { options as auditOptions } from "./operations/audit-trail/options";
 import { backup } from "./operations/backup/backup";
 import { options as backupOptions } from "./operations/backup/options";
+import { capacity } from "./operations/capacity/capacity";
+import { options as capacityOptions } from "./operations/capacity/options";
 import { exporters } from "./operations/exporters/exporters";
 import { options as exportersOptions } from "./operations/exporters/options";
 import { housekeeping } from "./operations/housekeeping/housekeeping";
@@ -157,6 +159,7 @@ const ALL = {
   release,
   backup,
   restore,
+  capacity,
   undelete,
   "server-hold": serverHold,
   "server-backup": serverBackup,
@@ -204,6 +207,7 @@ const OPTIONS = {
   logs: logsOptions,
   updates: updatesOptions,
   backup: backupOptions,
+  capacity: capacityOptions,
   undelete: undeleteOptions,
   "server-backup": serverBackupOptions,
   "second-site": secondSiteOptions,

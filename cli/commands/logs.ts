@@ -21,6 +21,7 @@ const FOLDERS: Readonly<Record<string, string>> = {
 const UNITS: Readonly<Record<string, readonly string[]>> = {
   amphora: ["octavia-worker", "octavia-health-manager", "openstack-ha-amphora"],
   backup: ["openstack-job-backup"],
+  capacity: ["openstack-ha-capacity", "openstack-job-balance"],
   "controller-chassis": ["ovn-controller"],
   exporters: ["prometheus-node-exporter", "openstack-job-checks"],
   horizon: ["apache2"],

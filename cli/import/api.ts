@@ -291,3 +291,6 @@ export async function discard(
 
 /** Marks what an import creates: a key of metadata, and the start of descriptions and of temporary names. */
 export const MARK = "openstack-ha-import";
+
+/** An import, a restore or a failover must not end halfway, so it may use the room that is kept for a failure. Only `admin` can ask so. */
+export const USE_RESERVE = { "os:scheduler_hints": { use_reserve: "true" } };

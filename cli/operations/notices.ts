@@ -41,6 +41,15 @@ export async function cloudNotices(cloud: Cloud, health: readonly Health[]): Pro
   return [...(await Promise.all(asked)).flat(), ...stackNotices(cloud)];
 }
 
+/** Of these services alone. */
+export async function noticesOf(
+  cloud: Cloud,
+  hosts: readonly HostConfig[],
+  names: readonly string[],
+): Promise<Notice[]> {
+  return (await Promise.all(hosts.map((host) => hostNotices(cloud, host, names, names)))).flat();
+}
+
 const attention = (topic: string, text: string, host?: string): Notice => ({
   kind: "attention",
   topic,
@@ -52,9 +61,13 @@ async function hostNotices(
   cloud: Cloud,
   host: HostConfig,
   healthy: readonly string[],
+  only?: readonly string[],
 ): Promise<Notice[]> {
   const [where, services] = [{ cloud, host }, servicesIn(cloud)];
-  const documents = noticeTasks(where, services).map((task) => taskDocument(where, task));
+  const documents = noticeTasks(where, services)
+    .filter(({ service }) => only?.includes(service) ?? true)
+    .map((task) => taskDocument(where, task));
+  if (documents.length === 0) return [];
   try {
     const results = await checkOnHost(cloud.stack, host, documents, CHECK_SECONDS + 10);
     return results.flatMap(({ differences, facts, service }) => {

@@ -12,11 +12,23 @@ import { type Options, valueAt } from "./tree";
 export type FirstValues = Readonly<Record<string, string | number | boolean>>;
 
 const SLOW = "lab.slowMachine";
+const SPARE = "capacity.spareHosts";
 
 const isLab = ({ backend = "lab" }: Options): boolean => backend === "lab";
 
+const hasCompute = ({ hosts }: Options): boolean =>
+  Array.isArray(hosts) &&
+  hosts.some((host) => [valueAt(host, ["roles"])].flat().includes("compute"));
+
+/** What a cloud has whose record is older than these options. */
+export const LATER_OPTIONS: FirstValues = { [SPARE]: 0 };
+
 /** What an empty record stands for. Version 0.5.0 wrote one for a cloud that it took over. */
-export const BEFORE_THE_RECORD: FirstValues = { release: DEBIANS_RELEASE, "security.tls": "off" };
+export const BEFORE_THE_RECORD: FirstValues = {
+  release: DEBIANS_RELEASE,
+  "security.tls": "off",
+  ...LATER_OPTIONS,
+};
 
 /** Such a cloud also keeps its old rows until the operator sets a limit. */
 export const OLDEST_VALUES: FirstValues = {
@@ -29,6 +41,7 @@ export function newestValues(options: Options = {}): FirstValues {
   return {
     release: NEWEST_RELEASE,
     "security.tls": "required",
+    ...(hasCompute(options) && { [SPARE]: 1 }),
     ...(!isLab(options) && { safeDefaults: true }),
   };
 }
@@ -41,6 +54,7 @@ export function newCloudValues(options: Options): FirstValues {
 /** What the state records of a new cloud. */
 export function firstValuesIn({
   backend,
+  capacity,
   lab,
   release,
   safeDefaults,
@@ -49,6 +63,7 @@ export function firstValuesIn({
   return {
     release,
     "security.tls": security.tls,
+    [SPARE]: capacity.spareHosts,
     ...(backend === "lab" ? { [SLOW]: lab.slowMachine } : { safeDefaults }),
   };
 }

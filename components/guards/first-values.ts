@@ -2,6 +2,7 @@ import type { Cloud } from "../config";
 import {
   BEFORE_THE_RECORD,
   type FirstValues,
+  LATER_OPTIONS,
   leftOut,
   newCloudValues,
   newestValues,
@@ -37,7 +38,7 @@ export function firstValues(state: State, options: Options): FirstValues {
   if (!recorded) return given ? (JSON.parse(given) as FirstValues) : newCloudValues(options);
   // Version 0.5.0 recorded an end of the certificates, which would stop the cloud.
   const values = withValue(recorded, ["security.certificatesUntil"], undefined);
-  return Object.keys(values).length > 0 ? values : OLDEST_VALUES;
+  return Object.keys(values).length > 0 ? { ...LATER_OPTIONS, ...values } : OLDEST_VALUES;
 }
 
 /** @throws Error if it is unclear whether the cloud is new. */

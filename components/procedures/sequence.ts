@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { writeCredentials } from "../access/credentials";
+import { hasCompute } from "../config/layout";
 import { restoreOf } from "../config/restore";
 import type { Outputs } from "../core/outputs";
 import { type HostConfig, presentHosts } from "../config";
@@ -18,6 +19,7 @@ import { exposures } from "../guards/exposure";
 import { firstServers } from "./first-server";
 import { healthWithin } from "../guards/health";
 import { healthTable } from "../guards/health-table";
+import { holdBalancing } from "./hold-balancing";
 import { removeLeftovers } from "./leftovers";
 import { PHASE } from "../guards/messages";
 import { endOrphans } from "./orphans";
@@ -35,6 +37,7 @@ const COLUMNS = 120;
 export class Sequence {
   readonly batches: Batches;
   private planned: readonly StepDocument[] = [];
+  private releaseBalancing: (() => Promise<void>) | undefined;
 
   constructor(
     readonly guards: Guards,
@@ -63,6 +66,7 @@ export class Sequence {
     else if (cloud.security.rotation === "used")
       await replaceSshKeys(cloud, this.lasting(), this.guards.secrets, outputs);
     await this.guards.checkHosts(outputs);
+    await this.holdBalancing(outputs);
     await this.noteExposures(outputs);
     await this.retire(outputs);
     await this.repair(outputs);
@@ -92,7 +96,10 @@ export class Sequence {
     status(`${PHASE}credentials`);
     await pulumi.log.info(writeCredentials(cloud, outputs));
     status(`${PHASE}health`);
-    const health = await healthWithin(cloud, this.guards.healthySeconds, status);
+    const [health] = await Promise.all([
+      healthWithin(cloud, this.guards.healthySeconds, status),
+      this.releaseBalancing?.(),
+    ]);
     await pulumi.log.info(
       healthTable(cloud, health, { columns: Number(process.env.COLUMNS) || COLUMNS }),
     );
@@ -159,6 +166,13 @@ export class Sequence {
     refuse(await departureObjections(cloud, life.departing));
     status(`${PHASE}retire`);
     await depart(cloud, life.departing, state, this.planned, status);
+  }
+
+  private async holdBalancing(outputs: Outputs): Promise<void> {
+    const { cloud, known } = this.guards;
+    if (known.length === 0 || !hasCompute(cloud.hosts) || !this.guards.runs("health")) return;
+    needCredentials(cloud, outputs);
+    this.releaseBalancing = await holdBalancing(cloud, this.lasting(), status);
   }
 
   private async noteExposures(outputs: Outputs): Promise<void> {

@@ -570,6 +570,28 @@ Proposal: take a location only from the virt driver, and refuse the key in the A
     upstream: "OSSA-2026-055",
   },
   {
+    name: "nova_reserve",
+    daemons: ["nova-scheduler"],
+    when: ({ capacity }) => capacity.spareHosts > 0,
+    expects: {
+      "nova/scheduler/manager.py": [
+        "from nova import exception",
+        "from nova.scheduler import utils",
+        "def _schedule(self, context, spec_obj, instance_uuids,",
+        "self._schedule(context, spec_obj, instance_uuids,",
+        "utils.claim_resources(elevated, self.placement_client, spec_obj, instance_uuid, alloc_req, allocation_request_version=",
+      ],
+      "nova/scheduler/utils.py": ["def request_is_rebuild(spec_obj)"],
+    },
+    what: "before Nova's scheduler claims room for a new or resized server, it asks whether that [leaves room for a failure](capacity.md#the-reserve).",
+    why: "Placement's reserve also holds against evacuations, and a filter can't keep two requests from counting on the same room.",
+    drop: "when Nova can reserve room that only moves may use.",
+    report: `Nothing keeps room for evacuations. An inventory's reserved amount holds against them too, and a filter runs before the claim, so that
+requests at the same time all pass it.
+
+Proposal: a hook around the scheduler's claim that can veto a host, and give NoValidHost a reason.`,
+  },
+  {
     name: "pymysql_tls",
     daemons: ["apis"],
     alsoIn: "all of Debian's Python programs",

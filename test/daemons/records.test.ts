@@ -4,30 +4,11 @@ import { RUNNER, scriptFile } from "../../components/core/document";
 import { usage } from "../../components/openstack/cinder/usage";
 import { METER } from "../../components/operations/housekeeping/metering";
 import { step } from "../unit/support/runner";
-import { until } from "./support/member";
-import { startDaemon } from "./support/planned";
-import { type Controller, controllerWith, database } from "./support/services";
+import { withPlacement } from "./support/scheduler";
+import { type Controller, database } from "./support/services";
 
 // What reads and repairs the services' records, against a release's own schemas and libraries, and a real Placement.
 
-const CONF = {
-  cinder: `[database]\n${database("cinder")}\n`,
-  nova: `[DEFAULT]
-transport_url = fake:/
-[api_database]
-${database("nova_api")}
-[database]
-${database("nova")}
-[placement]
-auth_type = admin_token
-endpoint = http://127.0.0.1:8778
-token = admin
-`,
-  placement: `[api]\nauth_strategy = noauth2\n[placement_database]\n${database("placement")}\n`,
-};
-const PLACEMENT = `from placement.wsgi import init_application
-from wsgiref.simple_server import make_server
-make_server("127.0.0.1", 8778, init_application()).serve_forever()`;
 const END = "/usr/local/lib/openstack-ha/unfinished/end 127.0.0.1";
 
 let current: Controller | undefined;
@@ -38,22 +19,13 @@ for (const release of RELEASES) {
   test.serial(`${release}: dead migrations give their room back, and no others`, async (t) => {
     current?.image.close();
     current = undefined;
-    const { image, prefix, probe, sql } = (current = await controllerWith(release, ["unfinished"]));
-    for (const name of ["cinder", "keystone", "nova", "nova_api", "openstack_ha", "placement"])
-      sql(`CREATE DATABASE ${name} CHARACTER SET utf8mb4`);
-    sql("CREATE TABLE openstack_ha.bootstraps (id INT)");
-    for (const [name, text] of Object.entries(CONF))
-      image.must(`install -D /dev/stdin /etc/${name}/${name}.conf < <(cat)`, text);
-    for (const words of [
-      "cinder-manage db",
-      "nova-manage api_db",
-      "nova-manage db",
-      "placement-manage db",
-    ])
-      image.must(`${prefix}/bin/${words} sync`);
-    image.must("cat >/tmp/serve.py; chown -R nova: /var/log/nova", PLACEMENT);
-    startDaemon(image, "placement", `${prefix}/bin/python3 /tmp/serve.py`);
-    await until("Placement", () => image.run("curl -sf 127.0.0.1:8778").status === 0);
+    const { image, prefix, probe, sql } = (current = await withPlacement(release, ["unfinished"]));
+    sql(`CREATE DATABASE cinder CHARACTER SET utf8mb4;
+      CREATE DATABASE openstack_ha; CREATE TABLE openstack_ha.bootstraps (id INT)`);
+    image.must(
+      `install -D /dev/stdin /etc/cinder/cinder.conf < <(cat); ${prefix}/bin/cinder-manage db sync`,
+      `[database]\n${database("cinder")}\n`,
+    );
 
     const before = probe("migrations.py", "make") as object;
     t.like(before, { rebooted: { "migration on source": 1, target: 1 } });

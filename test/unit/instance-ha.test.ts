@@ -23,6 +23,7 @@ const PROGRAMS = {
   // Pacemaker's last fencing and the node attribute, both in seconds.
   stonith_admin: `[ "$1" = --history ] || exec touch "$FOLDER/asked"
 echo "<result><fence_event status='success' action='reboot' completed='$(date -d "@$(cat "$FOLDER/fenced")" '+%F %T.5 %:z')'/></result>"`,
+  planner: 'if grep -qs cmp1 "$FOLDER/servers/second"; then cat "$FOLDER/plan"; else echo {}; fi',
   crm_attribute: 'cat "$FOLDER/ran-until"',
   fping:
     'for address; do if [ -e "$FOLDER/silent/$address" ] || [ -e "$FOLDER/silent/${address%.*}" ]; then echo "$address"; fi; done; echo "$*" >>"$FOLDER/pings"',
@@ -115,6 +116,7 @@ class Cloud {
         cut_off: special.room ? cutOff : null,
         disks,
         hosts,
+        planner: this.at("bin/planner"),
         rooms: special.room ? [special.room] : [],
         silent_seconds: special.silentSeconds ?? 8,
         tunnel_network: "tunnel",
@@ -185,6 +187,15 @@ test("of two dead hosts none gets the other's servers, and both are switched on 
     await cloud.becomes(`power/${host}`, "on");
     t.false(fs.existsSync(cloud.at(`silent/${host}`)));
   }
+});
+
+test("servers go to the hosts of the plan in its order, and then those that it has no room for", async (t) => {
+  const cloud = new Cloud(t, { left: "cmp1", second: "cmp1", urgent: "cmp1" });
+  cloud.write("plan", JSON.stringify({ urgent: "cmp5", second: "cmp4" }));
+  cloud.write("silent/cmp1");
+  await cloud.becomes("servers/left", "cmp2");
+  t.deepEqual([cloud.read("servers/urgent"), cloud.read("servers/second")], ["cmp5", "cmp4"]);
+  t.is(cloud.read("actions"), "evacuate urgent\nevacuate second\nevacuate left");
 });
 
 test("a host that this controller doesn't reach, but that reports to Nova, is left alone", async (t) => {

@@ -9,8 +9,7 @@ import {
   type Named,
   reaches,
   serversOf,
-  volumesOf,
-} from "../api";
+  volumesOf, USE_RESERVE } from "../api";
 import type { Server } from "../plan";
 import { lastPowerCut, stopServer } from "../power";
 import { report } from "../proof";
@@ -86,7 +85,7 @@ async function create(
     networks: ports.length > 0 ? ports.map((port) => ({ port })) : "none",
     block_device_mapping_v2: mappingsOf(server, volumes),
   };
-  const answer = await member.ask("POST", COMPUTE, "/servers", { server: body }, ANY_HOSTNAME);
+  const answer = await member.ask("POST", COMPUTE, "/servers", { server: body, ...USE_RESERVE }, ANY_HOSTNAME);
   return (answer.server as Named).id;
 }
 

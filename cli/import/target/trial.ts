@@ -10,8 +10,7 @@ import {
   reaches,
   serversOf,
   VOLUME,
-  volumesOf,
-} from "../api";
+  volumesOf, USE_RESERVE } from "../api";
 import type { Server } from "../plan";
 import { isRemote } from "../schema/source";
 import { digest } from "../tools";
@@ -50,6 +49,7 @@ async function boot(place: Workplace, server: Server, flavorRef: string): Promis
   await reaches("its volume", ["available"], API_SECONDS, () => getVolume(target.admin, volume.id));
   await volumes.describe(volume.id, { bootable: true, properties: bootProperties(server) });
   const { id } = await member.post<Named>(COMPUTE, "/servers", "server", {
+    ...USE_RESERVE,
     server: {
       name: NAME,
       flavorRef,

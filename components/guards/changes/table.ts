@@ -268,6 +268,7 @@ export const MEANINGS: Meanings = {
     ...needsConsent("enabled", "the cloud no longer records who changes what", switchedOff),
     ...needsConsent("keepDays keepMiB", "older records are deleted", lowered),
   },
+  capacity: restarts("spareHosts balance"),
   undelete: needsConsent("keepHours fullPercent", "deleted disks go earlier", lowered),
   serverBackups: {
     ...needsConsent(WHOLE, "servers and volumes get no more backups", removed),

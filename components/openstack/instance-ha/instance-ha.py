@@ -15,6 +15,7 @@ A compute host that is also a controller is fenced by Pacemaker instead: see clu
 off from Ceph: see cut_off.py.
 """
 
+import collections
 import concurrent.futures
 import functools
 import json
@@ -40,6 +41,9 @@ AT_ONCE = 10
 # Seconds in which a BMC that fails is asked again, and for a server to start elsewhere.
 POWER_SECONDS = 60
 SERVER_SECONDS = 600
+# So often a server is sent to the host of the plan, and so long do those wait that it has no room for.
+PLANNED_TRIES = 2
+PLANNED_SECONDS = 120
 EVACUATED = "openstack-ha: evacuated"
 # The patch live_copies knows that a host with "cut off" may still run.
 CUT_OFF = "openstack-ha: cut off from its disks"
@@ -118,7 +122,20 @@ class Destinations:
         self.offered = {name for name, each in services.items() if name != source and each.status == "enabled" and each.state == "up"}
         self.alive = self.offered - {name for name, host in hosts.items() if host["storage"] in cut}
         self.has_same_zone = any(services[name].availability_zone == services[source].availability_zone for name in self.alive)
+        self.lost = sorted(
+            {source, *(self.offered - self.alive)}
+            | {name for name, each in services.items() if (each.disabled_reason or "").startswith(EVACUATING)}
+        )
+        self.planner: str = config["planner"]
         self.alike = {name for name in self.alive if disks.get(name) == disks[source]}
+
+    def planned(self) -> dict[str, str]:
+        """By server, from the highest priority: hosts on which as many fit as `./cloud capacity` has said. Nova would place each alone."""
+        try:
+            return json.loads(subprocess.check_output([self.planner, "restart"], input=json.dumps(self.lost), text=True, timeout=60))
+        except (OSError, subprocess.SubprocessError) as error:
+            log(f"expected a plan for the servers, got: {error}. Nova chooses their hosts")
+            return {}
 
     def choose(self, server) -> dict | None:
         """The part of a request that names the host: empty if Nova may choose, None if there is no host."""
@@ -219,6 +236,7 @@ class Nova:
         """Start the host's servers elsewhere, all at once, while this controller has the VIP. Those that fail are asked for again."""
         end = time.monotonic() + SERVER_SECONDS
         asked, obstacles, stopped = {}, {}, set()
+        began, tries = time.monotonic(), collections.Counter()
         at_first = Destinations(self, host, config) if config["rooms"] else None
         while time.monotonic() < end:
             if not has_address(config["vip"]):
@@ -235,7 +253,7 @@ class Nova:
             if not left:
                 log(f"{host}: {len(asked)} servers started on other hosts")
                 return
-            destinations = None
+            waiting = []
             for server in left:
                 if server.id in asked:
                     # Nova ends the task a moment before it says that the server is elsewhere.
@@ -247,11 +265,24 @@ class Nova:
                     due = not (server.task_state or "").startswith("rebuild")
                     if not due:
                         asked[server.id] = time.monotonic()
-                # The next controller with the VIP may let the host start this server.
-                if due and has_address(config["vip"]):
-                    destinations = destinations or Destinations(self, host, config)
-                    if (where := destinations.choose(server)) is not None:
+                if due:
+                    waiting.append(server)
+            if waiting:
+                destinations = Destinations(self, host, config)
+                plan = destinations.planned()
+                order = {id: i for i, id in enumerate(plan)}
+                for server in sorted(waiting, key=lambda each: order.get(each.id, len(order))):
+                    # It gets what is left when the others have claimed their room, also those of other hosts.
+                    if plan and server.id not in plan and time.monotonic() < began + PLANNED_SECONDS:
                         asked[server.id] = time.monotonic()
+                        continue
+                    # Nova knows rules that the plan doesn't, so it has the last word.
+                    is_planned = server.id in plan and tries[server.id] < PLANNED_TRIES
+                    where = {"host": plan[server.id]} if is_planned else destinations.choose(server)
+                    # The next controller with the VIP may let the host start this server.
+                    if where is not None and has_address(config["vip"]):
+                        asked[server.id] = time.monotonic()
+                        tries[server.id] += 1
                         self.act(host, server, {"evacuate": where}, "2.95" if server.id in stopped else "2.90")
             # Each look costs Nova and Neutron a second on a small machine, and the servers start meanwhile.
             time.sleep(3)

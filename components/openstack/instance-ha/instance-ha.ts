@@ -8,6 +8,7 @@ import { TRUST_CONTROLLERS } from "../../security/identities";
 import { offersTls } from "../../core/tls-stages";
 import { keyOf, monitors } from "../../shared/ceph-client/ceph-client";
 import { disksByHost } from "../nova-compute/disks";
+import { CAPACITY } from "../nova/moves";
 import { keystoneUrl, loginOf } from "../oslo";
 import { hasOneController } from "../../config/availability";
 import { usesSbd } from "../../config/fencing";
@@ -163,6 +164,7 @@ function files({ cloud, hosts }: Target): ServiceFiles {
     monitors:
       cloud.ceph.external?.monitors.map((each) => each.replace(/:\d+$/, "")) ??
       monitors(cloud.hosts).map(({ addresses }) => addresses.storage),
+    planner: CAPACITY,
     rooms: roomsOf(cloud).map((room) => room.map(({ name }) => name)),
     silent_seconds: cloud.instanceHa.silentSeconds * cloud.timeFactor,
     tunnel_network: cloud.networks.tunnel.cidr,

@@ -19,6 +19,10 @@ const NEEDED_FILTERS: Readonly<Record<string, (group: Group) => unknown>> = {
   PciPassthroughFilter: ({ pciDevices }) => pciDevices.length,
 };
 
+/** Whether a flavor's extra specs have to match its host's aggregates. */
+export const matchesProperties = ({ computeGroups }: Cloud): boolean =>
+  computeGroups.some(NEEDED_FILTERS.AggregateInstanceExtraSpecsFilter!);
+
 /** What Placement knows a group's hosts by. */
 export function traitOf(group: string): string {
   return `CUSTOM_GROUP_${group.toUpperCase().replaceAll("-", "_")}`;

@@ -161,9 +161,9 @@ class Host:
         status = [each["status"] for each in self.nova.migrations(f"instance_uuid={uuid}")][-1:] or ["unknown"]
         return None if status[0] in FAILED else f"its migration is {status[0]}"
 
-    def move(self, server: Json, action: str, options: Json) -> None:
+    def move(self, server: Json, action: str, options: Json, to: str | None = None) -> None:
         uuid = server["id"]
-        for where in self.destinations(server):
+        for where in [{"host": to}] if to else self.destinations(server):
             self.nova.ask("POST", f"/servers/{uuid}/action", {action: options | where})
             self.nova.wait(f"server {uuid} on another host", lambda: self.still_moves(uuid))
             if (self.nova.server(uuid) or {}).get(HOST) != self.name:

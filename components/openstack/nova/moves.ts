@@ -17,20 +17,30 @@ export const DRAINED = "drained by openstack-ha";
 const HOST_SECONDS = 4 * 3600;
 const SERVER_SECONDS = 3600;
 
-export function moveTask(cloud: Cloud, move: Move): Omit<Task, "service" | "stage"> {
+/** The program of components/operations/capacity on a controller. It says where servers fit. */
+export const CAPACITY = "/usr/local/sbin/openstack-ha-capacity";
+
+/** What move_servers.py has to know for any work. */
+export function moverAccess(cloud: Cloud): NonNullable<Task["params"]> {
   const computes = hostsWith(cloud, "compute");
   return {
+    computes: computes.map(({ name }) => name),
+    // In the order of `computes`.
+    disks: computes.map((each) => disksOf(cloud, each)),
+    identity: keystoneUrl(cloud, "internal"),
+    reason: DRAINED,
+    region: cloud.region,
+    server_seconds: SERVER_SECONDS,
+  };
+}
+
+export function moveTask(cloud: Cloud, move: Move): Omit<Task, "service" | "stage"> {
+  return {
     params: {
+      ...moverAccess(cloud),
       closed: CLOSED,
-      computes: computes.map(({ name }) => name),
-      // In the order of `computes`.
-      disks: computes.map((each) => disksOf(cloud, each)),
       hosts: [],
-      identity: keystoneUrl(cloud, "internal"),
       program: scriptFile("nova/move_servers.py"),
-      reason: DRAINED,
-      region: cloud.region,
-      server_seconds: SERVER_SECONDS,
       servers: [],
       ...move,
     },

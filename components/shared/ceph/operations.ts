@@ -1,4 +1,5 @@
-import type { Cloud } from "../../config";
+import { type Cloud, hostsWith } from "../../config";
+import { COPIES_IN_A_ROOM, spreadOver } from "../../config/rooms";
 import type { Operations } from "../../core/operations";
 import { clusterOf } from "../ceph-client/cluster";
 
@@ -10,9 +11,26 @@ export function purgedPools(cloud: Cloud): string[] {
   );
 }
 
+/** Where the copies go, for notices.sh. A place is a host, a rack or a room. */
+function layoutOf(cloud: Cloud): string {
+  const [{ ceph }, over] = [cloud, spreadOver(cloud)];
+  const hostsInPlace = over === "room" ? COPIES_IN_A_ROOM : 1;
+  const hosts = hostsWith(cloud, "storage");
+  return JSON.stringify({
+    byClass: ceph.deviceClass !== undefined,
+    byDomain: over !== "host",
+    domains: Object.fromEntries(hosts.map(({ failureDomain, name }) => [name, failureDomain])),
+    hostsInPlace,
+    places: ceph.replicas / hostsInPlace,
+  });
+}
+
 export const operations: Operations = {
   metricsPort: 9283,
-  notices: { script: "ceph/notices.sh", params: (cloud) => ({ purged: purgedPools(cloud) }) },
+  notices: {
+    script: "ceph/notices.sh",
+    params: (cloud) => ({ layout: layoutOf(cloud), purged: purgedPools(cloud) }),
+  },
   backup: { script: "ceph/backup.sh" },
   update: { scripts: ["ceph/update.sh"] },
   // The manager's exporter restarts whenever it reconnects to a monitor. A missed scrape must not end an alert.

@@ -51,6 +51,12 @@ const PRODUCT = ["cli", "components", "plan", "policy", "scripts"];
 const FAILOVER = ["components/ha", "components/shared", ...of("instance-ha")];
 const HOST_LIFE = ["components/procedures", "components/guards", "components/hosts"];
 const DISKS = ["cli/backups", "components/operations/disks", "scripts/lib/patches/keep_deleted.py"];
+const CAPACITY = [
+  "components/operations/capacity",
+  "cli/operations/capacity",
+  "scripts/lib/patches/nova_reserve.py",
+  ...of("instance-ha"),
+];
 const IMPORT = ["cli/import", "cli/operations/blocks", "scripts/import", "scripts/blocks"];
 
 // prettier-ignore
@@ -81,6 +87,8 @@ const DECLARED = {
   "import-cloud": { memoryGiB: 1, covers: IMPORT, shows: "A project is exported, deleted and imported, and its server answers with its data" },
   "import-file": { memoryGiB: 1, covers: IMPORT, shows: "Files in qcow2 and VHDX become a server, although the import is killed halfway" },
   "import-convert": { memoryGiB: 3, covers: IMPORT, shows: "A Debian without virtio drivers boots only after virt-v2v, with BIOS and with UEFI" },
+  reserve: { memoryGiB: 2.5, covers: CAPACITY, shows: "A full cloud restarts all servers of a host, and balancing refills that. Without a reserve, `capacity` names those that stay down" },
+  balance: { options: { "capacity.balance": true, monitoring: { enabled: true } }, memoryGiB: 2.5, covers: CAPACITY, shows: "From one full host, the cloud evens out by itself, and then moves nothing for 20 minutes" },
   zones: { zone: ZONE, memoryGiB: 0.5, covers: of("cinder", "neutron", "nova"), shows: "A member's clients name an availability zone wherever they can" },
 
   encryption: { services: ["barbican"], server: true, memoryGiB: 0.5, covers: of("barbican", "cinder"), shows: "An encrypted volume has no clear text in Ceph, and outlives a power cut" },
@@ -142,6 +150,7 @@ export const LISTS: Readonly<Record<string, readonly string[]>> = {
   all: (Object.keys(DECLARED) as Name[]).slice(1, -1),
   amphora: (Object.keys(DECLARED) as Name[]).filter((name) => name.startsWith("amphora-")),
   backups: ["audit", "undelete", "server-backup"],
+  capacity: ["reserve", "balance"],
   ci: CI,
   cloud: CLOUD,
   compute: ["evacuation"],

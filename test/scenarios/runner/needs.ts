@@ -31,6 +31,7 @@ export const inRooms = (hosts: readonly Host[]): readonly Host[] =>
 
 /** The runner sets these as a scenario declares them, and otherwise as `init` wrote them. A scenario may leave them changed. */
 const MANAGED = [
+  ...["capacity.balance", "capacity.spareHosts"],
   ...["backup", "config", "consent", "content.images", "content.presets", "extensions"],
   ...["firewall.shareClients", "instanceHa.enabled", "lab.slowMachine", "logs", "monitoring"],
   ...["octavia.amphora", "serverBackups", "services", "site", "time", "tls", "volumeBackups"],

@@ -235,6 +235,7 @@ export const five: SnapshotCloud = {
       keepWeeks: 52,
     },
     audit: { keepDays: 730, keepMiB: 4096 },
+    capacity: { spareHosts: 2, balance: true },
     undelete: { keepHours: 72, fullPercent: 60 },
     serverBackups: {
       repository: "sftp:vault@vault.north.example:/srv/servers",

@@ -26,7 +26,7 @@ export const SERVER: Fields = {
     accessIPv6: stays("access address"),
     locked: ifOn(note("it is locked. Lock it again after the import")),
     scheduler_hints: when(
-      (hints: Json) => Object.keys(hints).some((key) => key !== "group"),
+      (hints: Json) => Object.keys(hints).some((key) => !["group", "use_reserve"].includes(key)),
       stays("scheduler hints"),
     ),
     server_groups: note("it leaves its server group, so it may get any host"),
