@@ -1,3 +1,5 @@
+import { execFileSync } from "node:child_process";
+import * as path from "node:path";
 import test from "ava";
 import { type Deleted, pickDeleted } from "../../cli/backups/deleted";
 import { type Backup, choose, type Listed, type Wish } from "../../cli/backups/stored";
@@ -107,4 +109,27 @@ test("names in the audit trail stay text in CSV", (t) => {
     status: 204,
   } as Change;
   t.is(asCsv([change]).split("\n")[1], `2027-01-31T12:00:00Z,"'=1+1",,,,,,"a ""b"", c",,204,,,,,,`);
+});
+
+test("a project's tag chooses a policy before its property, and after the server's", (t) => {
+  const script = `
+import sys, types, unittest.mock
+sys.modules["keystoneauth1"] = sys.modules["keystoneauth1.identity"] = unittest.mock.Mock()
+import inventory
+job = types.SimpleNamespace(config={"policies": ["nightly", "often", "rare"], "default": "nightly"})
+def policy(own, **project):
+    item = types.SimpleNamespace(record={"metadata": own}, disks=[])
+    inventory.Cloud.judge(job, item, project)
+    return item.policy
+tags = ["plain", "ha_priority=1", "backup_policy=often"]
+print(policy({}), policy({}, tags=tags[:2], backup_policy="rare"), policy({}, tags=tags, backup_policy="rare"))
+print(policy({"backup_policy": "rare"}, tags=tags), policy({}, tags=["backup_policy=none"]))`;
+  const folders = ["server-backup/job", "disks"].map((each) =>
+    path.join(__dirname, "../../components/operations", each),
+  );
+  const env = { ...process.env, PYTHONPATH: folders.join(":") };
+  t.is(
+    execFileSync("python3", ["-B", "-c", script], { env, encoding: "utf8" }),
+    "nightly rare often\nrare None\n",
+  );
 });

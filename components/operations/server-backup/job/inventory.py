@@ -90,7 +90,9 @@ class Cloud(Apis):
         return items
 
     def judge(self, item: Item, project: Json) -> None:
-        wishes = [each for each in (wish(item.record["metadata"], CHOICE), wish(project, CHOICE)) if each]
+        # Pulumi and Terraform can give a project tags, but no properties.
+        tags = dict(tag.split("=", 1) for tag in project.get("tags", []) if "=" in tag)
+        wishes = [each for each in (wish(item.record["metadata"], CHOICE), wish(tags, CHOICE) or wish(project, CHOICE)) if each]
         known = [each for each in wishes if each == NONE or each in self.config["policies"]]
         # A mistyped name must not cost the backups.
         chosen = known[0] if known and (known[0] == wishes[0] or known[0] != NONE) else self.config["default"]
