@@ -10,6 +10,7 @@ import { ACCOUNT } from "../../components/openstack/registration";
 import { packageUpdates, restores } from "./operations";
 import { halts, isOfRelease, moveOf, releaseEffects } from "./release";
 import { securitySteps } from "./security";
+import { shortType } from "./text";
 
 /** What of a plan users or operators may notice, in the order in which it happens. Pure. */
 
@@ -117,13 +118,15 @@ function removals(
   ended: readonly Service[],
 ): Effect[] {
   const { deletedWith, host, name, op, type } = change;
+  // A site's resources of different types often share a name.
+  const what = change.isSite ? `${name} (${shortType(type)})` : name;
   if (op === "create" || op === "update")
     return isDrain(change) ? [change.component === "ceph" ? EMPTIED : DRAINED] : [];
   const gone = op === "delete";
   if (gone && isOfRelease(change)) return [];
   if (!gone && !op.includes("replace")) {
     const notice = "unknown to this report: see `./cloud preview --diff`";
-    return [{ what: name, how: `has the operation ${op}`, notice, loses: "itself" }];
+    return [{ what, how: `has the operation ${op}`, notice, loses: "itself" }];
   }
   const virtual = name.startsWith("libvirt-domain-");
   if (virtual || name.startsWith("lab-host-")) {
@@ -155,7 +158,7 @@ function removals(
     const reasons = change.replaceReasons.join(", ");
     return [
       {
-        what: name,
+        what,
         how: "is replaced",
         notice: `it cannot be changed in place${reasons && ` (${reasons})`}; what uses it may fail meanwhile`,
         apiCallsMayFail: type.startsWith("openstack:"),
@@ -194,7 +197,7 @@ function removals(
       },
     ];
   }
-  return [{ what: name, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
+  return [{ what, how: "is deleted", notice: "everyone who uses it", loses: "itself" }];
 }
 
 /** `up` builds it, so nothing is lost with it. */

@@ -249,6 +249,11 @@ test("a site's resources are rows with type, name and values", (t) => {
     "| **`delete`** | `openstack:identity:User` | `shop` | `password`: `[secret]` |",
   ]);
   t.deepEqual(text.match(/```diff\n[^`]*/g), ["```diff\n@@ -1,2 +1,2 @@\n a\n-b\n+c\n"]);
+  const deleted = ["a:b/c:Network", "a:b/c:Router"].map((type) => step("delete", type, {}));
+  t.deepEqual(
+    eventsOf(BUILT_IN, { steps: deleted }).map(({ what }) => what),
+    ["shop (a:b:Network)", "shop (a:b:Router)"],
+  );
 });
 
 test("a start step takes up what has changed of its files, and nothing else", (t) => {
@@ -374,7 +379,11 @@ test("a replacement, a deletion, an operation nobody has heard of: each is said 
   };
   t.is(changesOf(plan).length, 3);
   const text = report(plan, STACK);
-  for (const row of [/`net` is replaced/, /`gone` is deleted/, /`odd` has the operation explode/]) {
+  for (const row of [
+    /`net \(\S+Network\)` is replaced/,
+    /`gone \(\S+\)` is deleted/,
+    /`odd \(\S+\)` has the operation explode/,
+  ]) {
     t.regex(text, row);
     t.true(text.search(row) < text.indexOf("### All changed resources"));
   }
@@ -422,7 +431,10 @@ test("the worst comes first: what is deleted, before what API calls may fail", (
     return { op: "delete", urn, oldState: { urn, type: flavor, inputs: {} } };
   });
   const several = report({ steps: [...gone, ...machineSteps("delete")] }, STACK);
-  t.regex(several, /\n\n\*\*`the host with its disks` is .*`b` is deleted\*\*, and 2 more\.\n/);
+  t.regex(
+    several,
+    /\n\n\*\*`the host with its disks` is .*`b \(\S+\)` is deleted\*\*, and 2 more\.\n/,
+  );
 });
 
 test("servers that lose packets are worse than an API call that fails", (t) => {
