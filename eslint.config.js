@@ -17,7 +17,7 @@ nodeGlobals.module = "writable";
 const FLOORS = {
   components:
     "util config secrets core security release access hosts ha shared openstack operations engine guards " +
-    "procedures migration services cloud extend index",
+    "procedures migration services cloud team extend index",
   cli: "outcome terminal progress templates project operations import backups failover kolla describe-site commands program main",
 };
 

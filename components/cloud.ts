@@ -21,6 +21,7 @@ import type { ServiceComponent } from "./engine/component";
 import { type Deployed, Deployment } from "./engine/deploy";
 import { Journal } from "./core/journal";
 import { outputs } from "./engine/outputs";
+import { Roster } from "./engine/roster";
 import {
   currentState,
   deleteOnlyAfter,
@@ -134,8 +135,10 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       ...(earlierTexts.length > 0 && { earlierTexts }),
     });
 
+    const login = sequence && (async () => sequence.guards.login(await plain(planned), "internal"));
+    const roster = new Roster(context, this.#deployed, state, login);
     open(
-      this.#guard(sequence, journal, planned, resources).catch((error: unknown) => {
+      this.#guard(sequence, journal, planned, resources, roster).catch((error: unknown) => {
         throw forOperator(error);
       }),
     );
@@ -187,18 +190,20 @@ export class OpenStackCloud extends pulumi.ComponentResource {
     journal: Journal,
     planned: CloudOutputs,
     resources: PlannedInputs,
+    roster: Roster,
   ): Promise<void> {
     const { commands, content, steps, texts } = this.#deployed;
     sequence?.plan(
       steps.map(({ document }) => document),
       resources,
     );
+    const teams = await roster.complete;
+    if (teams instanceof Error) throw teams;
+    sequence?.guards.checkTeams(teams);
     if (!sequence || pulumi.runtime.isDryRun()) return;
     whenInterrupted(interrupted("pulumi up"));
-    const values = await new Promise<pulumi.Unwrap<CloudOutputs>>((resolve) =>
-      pulumi.output(planned).apply(resolve),
-    );
-    await sequence.beforeSteps(values, texts.size > 0);
+    const values = await plain(planned);
+    await sequence.beforeSteps(values, texts.size > 0, teams);
     // Not `stdout`: a new step that `--target` leaves out has none either, but it keeps its inputs.
     deleteOnlyAfter(pulumi.all(commands.map(({ create }) => create)));
     // The output of a step that failed, or waited for one that did, is unknown, and then this doesn't run.
@@ -210,6 +215,10 @@ export class OpenStackCloud extends pulumi.ComponentResource {
       ])
       .apply(() => sequence.afterSteps(values, journal.hasNewSteps).catch(failAtEnd));
   }
+}
+
+function plain(planned: CloudOutputs): Promise<pulumi.Unwrap<CloudOutputs>> {
+  return new Promise((resolve) => pulumi.output(planned).apply(resolve));
 }
 
 /** Changes no resource, and notes those of its inputs that are known before anything is created. */

@@ -7,4 +7,6 @@ export type { Configuration as CloudConfiguration, HostConfig, Role } from "./co
 export type { CloudOutputs } from "./core/outputs";
 export type { ServiceComponent, ServiceEndpoint } from "./engine/component";
 export type { ServiceName } from "./services";
+export type { TeamArgs, TeamMember, TeamQuotas } from "./team/arguments";
+export { Team } from "./team/team";
 export { withoutTraces } from "./core/traces";

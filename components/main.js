@@ -4,4 +4,5 @@ const library = require("./index.ts");
 
 // One by one, or an ES module can't import them by name.
 exports.OpenStackCloud = library.OpenStackCloud;
+exports.Team = library.Team;
 exports.withoutTraces = library.withoutTraces;

@@ -10,7 +10,7 @@ import { collect, execute } from "../../components/util/process";
 import { Progress } from "../progress";
 import { cloudFolder, scriptPath } from "../../components/util/paths";
 import { PARALLEL, pulumi } from "../../components/core/pulumi";
-import { deployedBackend, isOfCloud, nameOf } from "../../components/core/state";
+import { deployedBackend, isOfCloud, isOfTeam, nameOf } from "../../components/core/state";
 import { labOwner } from "../../components/hosts/lab-owner";
 import { MEMBER } from "../../components/hosts/members";
 import { projectName } from "../project/name";
@@ -33,8 +33,10 @@ export async function run(
     deployedBackend(resources) ??
     ((stackFile(name)["openstack-ha:backend"] ?? "lab") as Cloud["backend"]);
   announce({ backend, hosts: known, stack: name });
+  // Teams go with the cloud: their servers would keep Neutron from deleting their networks.
   const beside = resources.filter(
-    (each) => each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each),
+    (each) =>
+      each.custom && !each.type.startsWith("pulumi:") && !isOfCloud(each) && !isOfTeam(each),
   );
   if (backend !== "lab" && !yes) {
     const also =

@@ -24,6 +24,8 @@ export function currentState(): State {
 /** An error for the operator, as the class that Pulumi prints without a stack. A TypeError and its like is a bug, and keeps it. */
 export function forOperator(error: unknown): unknown {
   if (!(error instanceof Error && ["Error", "ConfigError"].includes(error.name))) return error;
+  // Pulumi prints the same object only once.
+  if (error.stack === error.message) return error;
   // Once the program's module has returned, Pulumi prints the stack of that class, too.
   return Object.assign(new pulumi.RunError(error.message), { stack: error.message });
 }

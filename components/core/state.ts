@@ -9,6 +9,9 @@ import { RUNNER, type StepDocument, withoutSudo } from "./document";
 /** The type of the component `OpenStackCloud`. */
 export const CLOUD = "openstack-ha:index:OpenStackCloud";
 
+/** The type of the component `Team`. */
+export const TEAM = "openstack-ha:index:Team";
+
 export interface State {
   /** With the steps of each bundle in its place. */
   readonly resources: readonly ResourceState[];
@@ -66,7 +69,12 @@ export function withinCloud(urn: string): string {
 
 /** Whether a resource is the cloud's, and not one that a site's program declares beside it. */
 export function isOfCloud({ urn }: Pick<ResourceState, "urn">): boolean {
-  return withinCloud(urn).startsWith("openstack-ha:");
+  return withinCloud(urn).startsWith("openstack-ha:") && !isOfTeam({ urn });
+}
+
+/** Whether a resource is a `Team`, or a part of one. */
+export function isOfTeam({ urn }: Pick<ResourceState, "urn">): boolean {
+  return urn.split(/::|\$/).includes(TEAM);
 }
 
 /**

@@ -61,6 +61,7 @@ export interface Deployed {
   readonly services: ReadonlyMap<string, ServiceComponent>;
   /** What many hosts have alike. */
   readonly texts: Texts;
+  readonly registration: Registration;
   /** Undefined without compute hosts, or with `content.enabled: false`. */
   readonly content: Content | undefined;
   /** Of the external network and the provider networks, by name. */
@@ -142,6 +143,7 @@ export class Deployment {
       commands,
       services,
       texts: this.shared.library.texts,
+      registration,
       content,
       networkIds: {
         ...(content?.externalNetworkId && { [EXTERNAL]: content.externalNetworkId }),

@@ -37,6 +37,8 @@ import {
 } from "./seed";
 import { healthySeconds, type Skippable, skipped } from "./skip";
 import { storageObjections } from "./storage-life";
+import { inUseRefusals, lossWarnings, teamRefusals, variableRefusals } from "./teams";
+import type { PlannedTeam } from "../core/teams";
 import { stillHasDatabases } from "./one-controller";
 import { isOnlyController } from "../config/availability";
 import { dataRefusals, type PlannedInputs } from "./changes/data";
@@ -103,6 +105,18 @@ export class Guards {
     );
     for (const message of advisory) void pulumi.log.warn(message);
     if (mandatory.length > 0) throw new Error(mandatory.join("\n"));
+  }
+
+  /** Compares the program's teams with the state. It connects to no host. */
+  checkTeams(teams: readonly PlannedTeam[]): void {
+    refuse(teamRefusals(this.state, teams));
+    if (!pulumi.runtime.isDryRun()) refuse(variableRefusals(teams, process.env));
+    else for (const line of lossWarnings(this.state, teams)) void pulumi.log.warn(line);
+  }
+
+  /** Whether a project or network that this update deletes is still in use. */
+  async checkTeamsInUse(teams: readonly PlannedTeam[], outputs: Outputs): Promise<void> {
+    refuse(await inUseRefusals(this.state, teams, () => this.login(outputs, "internal")));
   }
 
   /** Whether this machine can apply the update. */

@@ -28,20 +28,24 @@ function rolesOf(cloud: Cloud, { needsAdmin }: Service): string[] {
  */
 export class Registration extends pulumi.ComponentResource {
   private readonly entries = new Map<string, pulumi.Resource[]>();
+  /** Options with which other content of the databases ends when the cloud or its databases do. */
+  readonly lifetime: pulumi.CustomResourceOptions;
 
   /**
    * @param identity Steps after which the Identity API works behind the VIP.
    * @param roles Ids of Keystone's own roles, by name.
    */
   constructor(
-    context: Context,
+    private readonly context: Context,
     identity: readonly pulumi.Resource[],
-    roles: pulumi.Output<Answers | undefined>,
+    private readonly roles: pulumi.Output<Answers | undefined>,
   ) {
     super("openstack-ha:openstack:Registration", "registration", {}, context.inCloud);
 
     const { cloud } = context;
     const options = apiOptions(this, context, "registration", identity);
+    const { dependsOn: _dependsOn, parent: _parent, provider: _provider, ...lifetime } = options;
+    this.lifetime = lifetime;
     const project = new openstack.identity.Project(
       "registration-project-service",
       { name: "service", description: "Accounts of the cloud's own services" },
@@ -51,9 +55,9 @@ export class Registration extends pulumi.ComponentResource {
       const { name, frontends = [] } = entry;
       if (name === "keystone" || !isApi(entry)) continue;
       this.entries.set(name, [
-        ...this.account(context, name, rolesOf(cloud, entry), project, roles, options),
+        ...this.account(context, name, rolesOf(cloud, entry), project, options),
         ...(name === "nova" && offersTls(cloud)
-          ? this.account(context, COMPUTE_ACCOUNT, ["service"], project, roles, options)
+          ? this.account(context, COMPUTE_ACCOUNT, ["service"], project, options)
           : []),
         ...frontends
           .flatMap(withSecond)
@@ -74,12 +78,29 @@ export class Registration extends pulumi.ComponentResource {
     return this.entries.get(name) ?? [];
   }
 
+  /** Gives one of Keystone's own roles to a user or a group. */
+  assign(
+    name: string,
+    role: string,
+    args: Omit<openstack.identity.RoleAssignmentArgs, "roleId">,
+    options: pulumi.CustomResourceOptions,
+  ): openstack.identity.RoleAssignment {
+    // If the step that asks for the ids is left out, Pulumi creates nothing that depends on it.
+    const roleId = this.roles.apply((ids) => (ids ? (ids[role] ?? missingRole(role)) : ""));
+    return new openstack.identity.RoleAssignment(
+      name,
+      { ...args, roleId },
+      // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
+      // They get new ones only when the only controller is reinstalled.
+      { ...options, ignoreChanges: hasOneController(this.context.cloud) ? [] : ["roleId"] },
+    );
+  }
+
   private account(
     context: Context,
     account: string,
     granted: readonly string[],
     project: openstack.identity.Project,
-    roles: pulumi.Output<Answers | undefined>,
     options: pulumi.CustomResourceOptions,
   ): pulumi.Resource[] {
     const { cloud, secrets } = context;
@@ -90,20 +111,9 @@ export class Registration extends pulumi.ComponentResource {
     }
     return users.flatMap(([name, more]) => {
       const { id: userId } = user(context, name, more, options);
-      return granted.map(
-        (role) =>
-          new openstack.identity.RoleAssignment(
-            `registration-role-${name}-${role}`,
-            {
-              projectId: project.id,
-              // If the step that asks for the ids is left out, Pulumi creates nothing that depends on it.
-              roleId: roles.apply((ids) => (ids ? (ids[role] ?? missingRole(role)) : "")),
-              userId,
-            },
-            // Keystone's own roles keep their ids. To ask for them again, as after a rotation, is no reason to plan another one.
-            // They get new ones only when the only controller is reinstalled.
-            { ...options, ignoreChanges: hasOneController(context.cloud) ? [] : ["roleId"] },
-          ),
+      const args = { projectId: project.id, userId };
+      return granted.map((role) =>
+        this.assign(`registration-role-${name}-${role}`, role, args, options),
       );
     });
   }

@@ -9,6 +9,7 @@ import type { Journal } from "../core/journal";
 import { scriptPath } from "../util/paths";
 import { collect } from "../util/process";
 import { currentStack } from "../core/runtime";
+import type { PlannedTeam } from "../core/teams";
 import { labOwner } from "../hosts/lab-owner";
 import { Batches } from "./batches";
 import { deadHosts } from "../guards/dead-hosts";
@@ -57,7 +58,11 @@ export class Sequence {
    * Before the first step of an update: asks the hosts, and clears away what an interrupted update left.
    * @param sharesTexts The steps need `ssh`, with the keys and hosts of this update.
    */
-  async beforeSteps(outputs: Outputs, sharesTexts: boolean): Promise<void> {
+  async beforeSteps(
+    outputs: Outputs,
+    sharesTexts: boolean,
+    teams: readonly PlannedTeam[],
+  ): Promise<void> {
     const { cloud, known } = this.guards;
     this.guards.checkMachine();
     const ended = await endOrphans();
@@ -65,6 +70,7 @@ export class Sequence {
     if (cloud.backend === "lab") await this.resumeLab();
     else if (cloud.security.rotation === "used")
       await replaceSshKeys(cloud, this.lasting(), this.guards.secrets, outputs);
+    await this.guards.checkTeamsInUse(teams, outputs);
     await this.guards.checkHosts(outputs);
     await this.holdBalancing(outputs);
     await this.noteExposures(outputs);

@@ -4,7 +4,7 @@ import { remember } from "../util/once";
 import { findSecret, secretsOf } from "../config/secret-names";
 import type { SecretEntry } from "../config/service-options";
 import { derivationKey, derive, seedOf } from "./derive";
-import { sshKeyPair } from "./encodings";
+import { password, sshKeyPair } from "./encodings";
 import { credentialRepository, fernetRepository } from "./repositories";
 import { QUOTED } from "../util/render";
 import { sdk } from "../util/sdk";
@@ -66,6 +66,12 @@ export class Secrets {
       if (override && entry.given) return override.apply(QUOTED[entry.given]);
       return override ?? this.derive(name, (seeds) => derive(this.cloud, seeds, name, entry));
     });
+  }
+
+  /** The password of a user that a `Team` creates. No name in the catalogue has a slash, so it can't be a service's. */
+  ofUser(user: string): pulumi.Output<string> {
+    const name = `user/${user}`;
+    return this.derive(name, (seeds) => password(derivationKey(this.cloud, seeds, name)));
   }
 
   /** The public half of a key pair, or what the configuration says of a host that has one already: `ssh-ed25519 AAAA…`, as authorized_keys, known_hosts and `hostKey` take it. */

@@ -201,7 +201,9 @@ function mocks(preview: boolean): pulumi.runtime.Mocks {
 
 /** What a step's host would answer. */
 function answerOf(name: string): string {
-  return name.startsWith("keystone-verify-") ? "unchanged\nadmin a1\nservice 5e" : "unchanged";
+  return name.startsWith("keystone-verify-")
+    ? "unchanged\nadmin a1\nmember 3b\nreader 4e\nservice 5e"
+    : "unchanged";
 }
 
 type Callback = (error: unknown, response: unknown) => void;
