@@ -83,6 +83,7 @@ import { options as secondSiteOptions } from "./operations/second-site/options";
 import { secondSite } from "./operations/second-site/second-site";
 import { options as serverBackupOptions } from "./operations/server-backup/options";
 import { serverBackup } from "./operations/server-backup/server-backup";
+import { serverExporter } from "./operations/server-exporter/server-exporter";
 import { serverHold } from "./operations/server-hold/server-hold";
 import { options as timeOptions } from "./operations/time/options";
 import { time } from "./operations/time/time";
@@ -168,6 +169,7 @@ const ALL = {
   "metrics-proxy": metricsProxy,
   exporters,
   "mariadb-exporter": mariadbExporter,
+  "server-exporter": serverExporter,
   prometheus,
 };
 

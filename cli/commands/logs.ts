@@ -32,6 +32,7 @@ const UNITS: Readonly<Record<string, readonly string[]>> = {
   "neutron-metadata": ["neutron-ovn-metadata-agent"],
   "ovn-chassis": ["ovn-controller"],
   pacemaker: ["pacemaker", "corosync", "sbd", "openstack-ha-external"],
+  "server-exporter": ["openstack-ha-server-exporter"],
   time: ["chrony"],
   watchdog: ["openstack-ha-watchdog"],
 };

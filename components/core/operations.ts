@@ -10,6 +10,8 @@ export interface Operations {
   };
   /** Where Prometheus scrapes it, on the management address of each host. */
   readonly metricsPort?: number;
+  /** Prometheus's recording rules, with `CLOUD` as in an alert. */
+  readonly records?: readonly { readonly name: string; readonly query: string }[];
   readonly alerts?: readonly Alert[];
   readonly graphs?: readonly Graph[];
   readonly backup?: Backup;

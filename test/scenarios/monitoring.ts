@@ -8,7 +8,7 @@ import { power, printed, sleep } from "../support/lab";
 import { OUTSIDE } from "./runner/catalogue";
 import { CONTROLLERS, site, until, untilRecovered } from "./support/lab";
 import { addReceivers, received } from "./support/receivers";
-import { member } from "./support/tenant";
+import { member, servers } from "./support/tenant";
 import { PAGES } from "./support/things";
 
 // No alert in 20 quiet minutes, the overview, and an alert for each of eleven faults.
@@ -33,6 +33,17 @@ test.serial("the overview needs a login, and each graph has data", async (t) => 
     string,
   ];
   for (const page of ["", "../api/v1/alerts"]) t.is((await fetch(url + page)).status, 401);
+  const [{ id }] = await servers();
+  const query = encodeURIComponent(`openstack_ha:server_cpu_cores{server="${id}"} > 0`);
+  const headers = { Authorization: `Basic ${btoa(`${username}:${password}`)}` };
+  await until(
+    "the server's metrics",
+    async () =>
+      (await (await fetch(`${url}../api/v1/query?query=${query}`, { headers })).text()).includes(
+        id,
+      ),
+    300,
+  );
   const browser = await launchBrowser({ ...site.lab.cloud.tls });
   t.teardown(() => browser.close());
   const page = await browser.newPage();

@@ -96,7 +96,12 @@ export const prometheus: Service = {
     },
     start: {
       // A new cloud or host would alert of all that has yet to start.
-      afterAll: ["exporters.start", "mariadb-exporter.start", "metrics-proxy.start"],
+      afterAll: [
+        "exporters.start",
+        "mariadb-exporter.start",
+        "metrics-proxy.start",
+        "server-exporter.start",
+      ],
       content: ({ cloud, host }) => ({
         ...withParams(check(cloud, host), { files: FILES, page: PAGE }),
         secrets: tlsSecrets(cloud, host),

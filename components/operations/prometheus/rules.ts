@@ -72,5 +72,8 @@ export function ruleGroups(cloud: Cloud, services: readonly Service[]): object {
       },
     }),
   );
-  return { groups: [{ name: `openstack-ha-${cloud.stack}`, rules }] };
+  const records = services
+    .flatMap(({ operations }) => operations?.records ?? [])
+    .map(({ name, query }) => ({ record: name, expr: inCloud(cloud, query) }));
+  return { groups: [{ name: `openstack-ha-${cloud.stack}`, rules: [...records, ...rules] }] };
 }
