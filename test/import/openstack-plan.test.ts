@@ -70,6 +70,14 @@ test.serial("what stays behind is noted", async (t) => {
   t.deepEqual(webOf(result).blockers, []);
 });
 
+test.serial("a flavor's rule for a TPM's key blocks no server without a TPM", async (t) => {
+  const { old, world } = await start(t);
+  specs(old)["hw:tpm_secret_security"] = "host";
+  const result = await plan(world);
+  t.deepEqual(webOf(result).blockers, []);
+  t.notRegex(JSON.stringify(result), /tpm_secret/);
+});
+
 for (const [what, change, blocker] of [
   [
     "a TPM",

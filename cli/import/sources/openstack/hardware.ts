@@ -20,6 +20,8 @@ export const pick = (values: Json, isKept: (key: string) => boolean): Record<str
 const PROPERTIES =
   /^(hw_.+|os_(type|distro|version|admin_user|secure_boot|require_quiesce|shutdown_timeout)|img_(config_drive|hide_hypervisor_id))$/;
 const EXTRA_SPECS = /^((hw|hw_rng|hw_video|os|quota):|hide_hypervisor_id$)/;
+/** It only says where a TPM's key would be. Flavors without a TPM have it too, and the new cloud chooses its own. */
+const TPM_KEY = "hw:tpm_secret_security";
 
 /** The new hosts may lack the old version of a machine type. */
 export function hardware(image: Json): Record<string, string> {
@@ -45,7 +47,11 @@ export function hardwareVerdicts(specs: Texts, image: Texts): Verdict[] {
     });
   const cpu = image.hw_emulation_architecture ?? image.hw_architecture ?? image.architecture ?? "";
   const found = [
-    ...judge(specs, "flavor", (key) => !EXTRA_SPECS.test(key)),
+    ...judge(
+      pick(specs, (key) => key !== TPM_KEY),
+      "flavor",
+      (key) => !EXTRA_SPECS.test(key),
+    ),
     ...judge(image, "image", (key) => key.startsWith("trait:")),
   ];
   if (!/^(x86[_-]64|amd64|x64|i[3-6]86|)$/i.test(cpu))
@@ -67,7 +73,7 @@ export class Flavors {
   readonly all = new Map<string, Flavor>();
 
   add({ disk, extra_specs = {}, original_name, ram, swap, vcpus }: ApiServer["flavor"]): string {
-    const extraSpecs = pick(extra_specs, (key) => EXTRA_SPECS.test(key));
+    const extraSpecs = pick(extra_specs, (key) => EXTRA_SPECS.test(key) && key !== TPM_KEY);
     const size = { vcpus, ramMiB: ram, diskGiB: disk, swapMiB: swap || undefined, extraSpecs };
     const first = this.all.get(original_name);
     const isOther = first && digest(first) !== digest({ name: original_name, ...size });
