@@ -5,6 +5,7 @@ import type { Context } from "../core/context";
 import { images } from "./images";
 import { allFlavors } from "./scs";
 import { novaProperties } from "./nova/groups";
+import { tpmSpecs } from "./nova-compute/tpm";
 import { apiOptions } from "./registration";
 
 import { EXTERNAL, hasExternal } from "../config/layout";
@@ -43,21 +44,21 @@ export class Content extends pulumi.ComponentResource {
   }
 
   private flavors(cloud: Cloud, options: pulumi.CustomResourceOptions): pulumi.CustomResource[] {
-    return allFlavors(cloud.content).map(
-      ({ name, vcpus, ramMiB, diskGiB, extraSpecs, group }) =>
-        new openstack.compute.Flavor(
-          `content-flavor-${name}`,
-          {
-            name,
-            vcpus,
-            ram: ramMiB,
-            disk: diskGiB,
-            isPublic: true,
-            ...((extraSpecs ?? group) ? { extraSpecs: novaProperties(extraSpecs, group) } : {}),
-          },
-          { ...options, deleteBeforeReplace: true },
-        ),
-    );
+    return allFlavors(cloud.content).map(({ name, vcpus, ramMiB, diskGiB, extraSpecs, group }) => {
+      const specs = { ...tpmSpecs(cloud), ...novaProperties(extraSpecs, group) };
+      return new openstack.compute.Flavor(
+        `content-flavor-${name}`,
+        {
+          name,
+          vcpus,
+          ram: ramMiB,
+          disk: diskGiB,
+          isPublic: true,
+          ...(extraSpecs || Object.keys(specs).length > 0 ? { extraSpecs: specs } : {}),
+        },
+        { ...options, deleteBeforeReplace: true },
+      );
+    });
   }
 
   private externalNetwork(

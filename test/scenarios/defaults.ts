@@ -197,18 +197,51 @@ test.serial("a bandwidth limit holds", async (t) => {
   await until("dropped packets", async () => (await answers()) < 30);
 });
 
-test.serial("a server gets a TPM", async (t) => {
-  const [me, all, admin] = [await member(), await guests(), await site.admin()];
-  const flavor = await admin.post<Thing>("compute", "/flavors", "flavor", {
-    flavor: { name: me.name, vcpus: 1, ram: 192, disk: 1 },
-  });
-  await admin.ask("POST", "compute", `/flavors/${flavor.id}/os-extra_specs`, {
-    extra_specs: { "hw:tpm_version": "2.0" },
-  });
-  const { id } = await all.bootNamed("tpm", me.name);
-  t.regex(await beside({ id }, `virsh qemu-monitor-command --hmp ${id} info tpm`), /type=emulator/);
-  await all.remove("tpm");
-});
+test.serial(
+  "a server with a TPM migrates live, after a resize to the shipped extra specs",
+  async (t) => {
+    const [me, all, admin] = [await member(), await guests(), await site.admin()];
+    const flavorWith = async (name: string, specs: Json): Promise<Thing> => {
+      const flavor = await admin.post<Thing>("compute", "/flavors", "flavor", {
+        flavor: { name, vcpus: 1, ram: 192, disk: 1 },
+      });
+      await admin.ask("POST", "compute", `/flavors/${flavor.id}/os-extra_specs`, {
+        extra_specs: { ...specs, "hw:tpm_version": "2.0" },
+      });
+      return flavor;
+    };
+    const shipped = await admin.offered("compute", "/flavors", "flavors", "m1.nano");
+    const specs = await admin.get<Json>(
+      "compute",
+      `/flavors/${shipped!.id}/os-extra_specs`,
+      "extra_specs",
+    );
+    await flavorWith(me.name, {});
+    const movable = await flavorWith(`${me.name}-movable`, specs);
+    const server = await all.bootNamed("tpm", me.name);
+    const path = `/servers/${server.id}`;
+    await all.isActive(server.id);
+    await t.throwsAsync(moves(server), { message: /TPM/ });
+
+    await me.api.ask("POST", "compute", `${path}/action`, { resize: { flavorRef: movable.id } });
+    await until(
+      "the resize",
+      async () => (await me.api.get<Json>("compute", path, "server")).status === "VERIFY_RESIZE",
+      300,
+    );
+    await me.api.ask("POST", "compute", `${path}/action`, { confirmResize: null });
+    await all.isActive(server.id);
+    await all.reached(server);
+    const boot = await inServer(server, BOOT_ID);
+    t.true(await moves(server));
+    t.is(await inServer(server, BOOT_ID), boot);
+    t.regex(
+      await beside(server, `virsh qemu-monitor-command --hmp ${server.id} info tpm`),
+      /type=emulator/,
+    );
+    await all.remove("tpm");
+  },
+);
 
 test.serial(
   "an administrator moves a server with an encrypted volume, and a stranger gets no key",
