@@ -298,7 +298,9 @@ command("ssh <host> [command...]", "log in to a host, or run a command there").p
 
 program.commandsGroup("Operate:");
 command("update", "record the hosts' package updates in the stack, for review and the next up")
-  .option("--lock", "only write the lock file of OpenStack's Python packages. It asks no host")
+  .option("--list", "show pending updates and open advisories, and write nothing")
+  .addOption(new Option("--json", "print that list as JSON").implies({ list: true }))
+  .option("--lock", "only the lock file of OpenStack's Python packages. It asks no host")
   .option("--to <time>", "the state of Debian's archive, such as 2026-12-01 (default: now)");
 command("balance", "show which live migrations would even out the compute hosts")
   .addOption(new Option("--apply", "make them, one at a time").conflicts("json"))

@@ -10,9 +10,10 @@ import { ROOT } from "../../components/util/paths";
 import { plural, some } from "../../components/util/text";
 import { useTimeFactor } from "../../components/core/time";
 import { snapshot as snapshotOption } from "../../components/operations/updates/options";
-import { hasEnvironment } from "../../components/release/environment";
-import { updateLock } from "../operations/lock";
+import { hasEnvironment, lockOf } from "../../components/release/environment";
+import { nextLock, openInLock, updateLock } from "../operations/lock";
 import { survey } from "../operations/survey";
+import { listLines, updateList } from "../operations/update-list";
 import { forThisStack } from "../outcome";
 import type { Stack } from "../project/open";
 import { namesOf } from "../project/stack-file";
@@ -20,12 +21,14 @@ import { announce } from "../terminal";
 import { writeWhole } from "../../components/util/files";
 
 interface Options {
+  readonly json?: boolean;
+  readonly list?: boolean;
   readonly lock?: boolean;
   readonly to?: string;
 }
 
-/** Changes the stack, and no host. */
-export async function run(stack: Stack, { lock, to }: Options): Promise<void> {
+/** Changes no host. Without `list`, it changes the stack. */
+export async function run(stack: Stack, { json, list, lock, to }: Options): Promise<void> {
   // This command is what repairs a record.
   const source = stack.source();
   const cloud = parseSource(
@@ -40,7 +43,19 @@ export async function run(stack: Stack, { lock, to }: Options): Promise<void> {
       `--lock: OpenStack ${cloud.release} comes from Debian's packages. Fix: leave it out`,
     );
   if (!lock) needHostFiles(stack.name);
-  const record = lock ? undefined : await survey(cloud, snapshot);
+  const record = lock ? undefined : await survey(cloud, snapshot, { aside: list === true });
+  if (list) {
+    const locks = hasEnvironment(cloud)
+      ? {
+          now: lockOf(cloud),
+          open: await openInLock(cloud),
+          next: await nextLock(cloud, to && snapshot),
+        }
+      : undefined;
+    const found = updateList(record, locks);
+    console.log(json ? JSON.stringify(found, null, 2) : listLines(found).join("\n"));
+    return;
+  }
   const files = [
     await updateLock(cloud, to && snapshot),
     record && writeRecord(stack, source, record),

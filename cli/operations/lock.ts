@@ -10,16 +10,11 @@ import { readText } from "../../components/config/text-file";
 import { writeWhole } from "../../components/util/files";
 import { Stack } from "../project/open";
 
-/**
- * Writes a lock file with the fixes that have been published for the cloud's release, and names it in the stack file.
- * @returns its path, or undefined if there are none.
- */
-export async function updateLock(cloud: Cloud, snapshot?: string): Promise<string | undefined> {
-  if (!hasEnvironment(cloud)) return undefined;
-  const { release, stack } = cloud;
+/** The text of a lock file with the fixes that have been published for the cloud's release. */
+export async function nextLock(cloud: Cloud, snapshot?: string): Promise<string> {
   const until = snapshot ? ["--until", snapshot] : [];
   const { status, stderr, stdout } = await collect(scriptPath("release/lock.py"), [
-    release,
+    cloud.release,
     "--fixes",
     lockFile(cloud),
     ...until,
@@ -33,13 +28,40 @@ export async function updateLock(cloud: Cloud, snapshot?: string): Promise<strin
   ]);
   if (status !== 0) throw new Error(stderr.trim());
   process.stderr.write(stderr);
-  const changed = changedVersions(lockOf(cloud).versions, parseLock(stdout).versions);
+  return stdout;
+}
+
+export interface OpenInLock {
+  readonly advisories: readonly { readonly name: string; readonly package: string }[];
+  /** PyPI has answered. Otherwise these are only those that openstack-ha knows. */
+  readonly isChecked: boolean;
+}
+
+/** The advisories of the stack's lock file that neither openstack-ha nor the site's patches close. */
+export async function openInLock(cloud: Cloud): Promise<OpenInLock> {
+  const { status, stderr, stdout } = await collect(scriptPath("release/still_open.py"), [
+    lockFile(cloud),
+    ...(cloud.fixes ?? []).flatMap(({ closes }) => closes),
+  ]);
+  if (status !== 0) throw new Error(stderr.trim());
+  return JSON.parse(stdout) as OpenInLock;
+}
+
+/**
+ * Writes the next lock file, and names it in the stack file.
+ * @returns its path, or undefined if it has no fixes.
+ */
+export async function updateLock(cloud: Cloud, snapshot?: string): Promise<string | undefined> {
+  if (!hasEnvironment(cloud)) return undefined;
+  const { release, stack } = cloud;
+  const next = await nextLock(cloud, snapshot);
+  const changed = changedVersions(lockOf(cloud).versions, parseLock(next).versions);
   // Its comments name the open advisories.
-  const isStale = hasOwnLock(cloud) && readText(lockFile(cloud)) !== stdout;
+  const isStale = hasOwnLock(cloud) && readText(lockFile(cloud)) !== next;
   if (changed.length === 0 && !isStale) return undefined;
   const file = `updates/${stack}-${release}.txt`;
   fs.mkdirSync(path.join(ROOT, "updates"), { recursive: true });
-  writeWhole(path.join(ROOT, file), stdout);
+  writeWhole(path.join(ROOT, file), next);
   if (cloud.updates.lock !== file) Stack.of(cloud).writeOption(["updates", "lock"], file);
   if (changed.length > 0)
     console.log(

@@ -13,8 +13,15 @@ import { patchedPackages } from "../../components/release/patches";
 
 const SECONDS = 1800;
 
-/** Asks all hosts what the archive at this time has for them. */
-export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateRecord> {
+/**
+ * Asks all hosts what the archive at this time has for them.
+ * @param aside Leaves alone the package lists that an update uses.
+ */
+export async function survey(
+  cloud: Cloud,
+  snapshot: string,
+  { aside = false } = {},
+): Promise<UpdateRecord> {
   const ask = async (
     host: HostConfig,
     script: string,
@@ -24,7 +31,7 @@ export async function survey(cloud: Cloud, snapshot: string): Promise<UpdateReco
     const task = {
       service: "updates",
       stage: "survey",
-      scripts: [...APT_SCRIPTS, script],
+      scripts: [...APT_SCRIPTS, ...(aside ? ["updates/aside.sh"] : []), script],
       params,
       timeout: SECONDS,
     };

@@ -273,3 +273,38 @@ test.serial("update --lock adds a driver's library, without any host", async (t)
   t.deepEqual(lock.match(/CVE-.*/g), ["CVE-2099-1"]);
   t.regex((await again()).stdout, /There is nothing to update/);
 });
+
+test.serial("update --list names fixes and open advisories, and writes nothing", async (t) => {
+  const { versions } = parseLock(fs.readFileSync(scriptPath("release/2026.1.txt"), "utf8"));
+  const from = versions.requests!;
+  const to = from.replace(/\d+$/, "99");
+  const site = await siteWith(t, {
+    ...shipped(),
+    [`requests==${from}`]: having(advisory(1), advisory(2, to), advisory(9)),
+    [`requests==${to}`]: having(advisory(1), advisory(9)),
+  });
+  site.write(edited(EXAMPLE, added("updates: {patches: [CVE-2099-9.patch]}")));
+  const files = () => [site.read(), ...fs.readdirSync(site.folder)];
+  const before = files();
+  const { status, stderr, stdout } = await site.run(process.execPath, [
+    ...CLI,
+    "update",
+    "--lock",
+    "--json",
+  ]);
+  t.is(status, 0, stderr);
+  const open = { package: "requests", source: "openstack", version: from };
+  t.deepEqual(JSON.parse(stdout), {
+    debian: null,
+    openstack: {
+      release: "2026.1",
+      packages: { requests: { from, to } },
+      checkedAgainstPypi: true,
+    },
+    advisories: [
+      { ...open, name: "CVE-2099-1", closedByUpdate: false },
+      { ...open, name: "CVE-2099-2", closedByUpdate: true },
+    ],
+  });
+  t.deepEqual(files(), before);
+});

@@ -31,8 +31,13 @@ cd "$(mktemp -d)"; ${inSnapshot}; publish /srv/${UPDATES.snapshot}`);
   return image;
 }
 
-function run(image: Image, name: string, more: Record<string, string | string[]>): string[] {
-  const script = [...APT_SCRIPTS, "updates/verify.sh", `updates/${name}`]
+function run(
+  image: Image,
+  name: string,
+  more: Record<string, string | string[]>,
+  ...before: string[]
+): string[] {
+  const script = [...APT_SCRIPTS, ...before, "updates/verify.sh", `updates/${name}`]
     .map((each) => scriptFile(each))
     .join("\n");
   const document = step({
@@ -43,13 +48,18 @@ function run(image: Image, name: string, more: Record<string, string | string[]>
   return image.must(RUNNER, JSON.stringify(document)).trimEnd().split("\n").slice(1);
 }
 
-const survey = (image: Image) =>
-  run(image, "survey.sh", {
-    patched: scriptFile("lib/patched.py"),
-    patched_table: scriptFile("lib/patched.json"),
-    patched_packages: ["python3-neutron", "python3-nova"],
-    services: ["demo demo"],
-  });
+const survey = (image: Image, ...before: string[]) =>
+  run(
+    image,
+    "survey.sh",
+    {
+      patched: scriptFile("lib/patched.py"),
+      patched_table: scriptFile("lib/patched.json"),
+      patched_packages: ["python3-neutron", "python3-nova"],
+      services: ["demo demo"],
+    },
+    ...before,
+  );
 
 /** Runs phases of the update that a survey has found. */
 function update(image: Image, found: string[], ...phases: string[]): void {
@@ -66,6 +76,18 @@ test.serial("the first survey finds a security update, and the host installs it"
   const found = survey(image);
   t.deepEqual(found, ["package demo 1 2", "restart demo"]);
   update(image, found, "end", "download", "begin", "install", "end");
+  t.is(versions(image), "demo=2");
+});
+
+test.serial("a survey for the list leaves alone an update that is under way", async (t) => {
+  const image = await hostWith(t, "deb demo 1", "deb demo 2");
+  const found = survey(image);
+  update(image, found, "download", "begin");
+  image.must(`set -e
+${ARCHIVE}
+rm -r /srv/${UPDATES.snapshot}; cd "$(mktemp -d)"; deb demo 3; publish /srv/${UPDATES.snapshot}`);
+  t.is(survey(image, "updates/aside.sh")[0], "package demo 1 3");
+  update(image, found, "install", "end");
   t.is(versions(image), "demo=2");
 });
 

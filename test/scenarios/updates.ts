@@ -50,6 +50,11 @@ test.serial("the report names packages, CVEs and restarts", async (t) => {
       sources: [`deb [trusted=yes] http://${OUTSIDE.address}:8000/{snapshot} ./`],
     },
   });
+  t.regex(
+    await printed("update --list --to 2026-12-02"),
+    /^corosync +\S+ +closed +CVE-2099-0001$/m,
+  );
+  t.is(stackCloud(site.stack).updates.record, undefined);
   t.is(await site.cloud("update", "--to", "2026-12-02"), 0);
   // What PyPI has for OpenStack's environment would restart more services.
   site.change({ "updates.lock": undefined });
