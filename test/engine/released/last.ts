@@ -20,7 +20,7 @@ const EXPECTED: readonly RegExp[] = [
 ];
 
 /** The services that every cloud has got since. */
-const ADDED = /^(create |new \S+::)(audit-trail|capacity|undelete)(-[\w-]+)?$/;
+const ADDED = /^(create |new \S+::)(audit-trail|capacity|server-exporter|undelete)(-[\w-]+)?$/;
 
 /** A stack that doesn't name an end of its hosts' certificates gets ones that last as long as their CA. */
 export const RENEWED = /^secret base-secrets-\S+ stdin\.tls-(?:controller-|host-|scraper)/;
