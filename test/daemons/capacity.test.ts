@@ -44,10 +44,19 @@ for (const release of RELEASES) {
     }
   });
 
-  test.serial(`${release}: requests at the same time get what the report has promised, and only admin gets more`, (t) => {
-    t.deepEqual(current!.schedule("race", 1, true), { promised: 8, placed: 8, left: 0, "a hint of chief": true, "a hint of user": false });
-    t.notRegex(current!.image.read("/tmp/capacity.log"), /not checked/);
-  });
+  test.serial(
+    `${release}: requests at the same time get what the report has promised, and only admin gets more`,
+    (t) => {
+      t.deepEqual(current!.schedule("race", 1, true), {
+        promised: 8,
+        placed: 8,
+        left: 0,
+        "a hint of chief": true,
+        "a hint of user": false,
+      });
+      t.notRegex(current!.image.read("/tmp/capacity.log"), /not checked/);
+    },
+  );
 
   test.serial(`${release}: without a reserve, it names the servers that then stay down`, (t) => {
     current!.setSpareHosts(0);

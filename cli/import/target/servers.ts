@@ -9,7 +9,9 @@ import {
   type Named,
   reaches,
   serversOf,
-  volumesOf, USE_RESERVE } from "../api";
+  volumesOf,
+  USE_RESERVE,
+} from "../api";
 import type { Server } from "../plan";
 import { lastPowerCut, stopServer } from "../power";
 import { report } from "../proof";
@@ -85,7 +87,13 @@ async function create(
     networks: ports.length > 0 ? ports.map((port) => ({ port })) : "none",
     block_device_mapping_v2: mappingsOf(server, volumes),
   };
-  const answer = await member.ask("POST", COMPUTE, "/servers", { server: body, ...USE_RESERVE }, ANY_HOSTNAME);
+  const answer = await member.ask(
+    "POST",
+    COMPUTE,
+    "/servers",
+    { server: body, ...USE_RESERVE },
+    ANY_HOSTNAME,
+  );
   return (answer.server as Named).id;
 }
 

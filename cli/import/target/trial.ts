@@ -10,7 +10,9 @@ import {
   reaches,
   serversOf,
   VOLUME,
-  volumesOf, USE_RESERVE } from "../api";
+  volumesOf,
+  USE_RESERVE,
+} from "../api";
 import type { Server } from "../plan";
 import { isRemote } from "../schema/source";
 import { digest } from "../tools";

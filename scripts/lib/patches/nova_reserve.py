@@ -58,7 +58,12 @@ def keep_reserve(module: Any) -> None:
     def claim_if_allowed(ctx: Any, client: Any, spec_obj: Any, instance_uuid: str, alloc_req: Any, **kwargs: Any) -> bool:
         session = sessions.get(id(spec_obj))
         if session and not session.is_broken:
-            question = {"server": instance_uuid, "user": ctx.user_id, "providers": list(alloc_req["allocations"]), "spec": spec_obj.obj_to_primitive()}
+            question = {
+                "server": instance_uuid,
+                "user": ctx.user_id,
+                "providers": list(alloc_req["allocations"]),
+                "spec": spec_obj.obj_to_primitive(),
+            }
             try:
                 if not session.allows(jsonutils.dump_as_bytes(question)):
                     return False

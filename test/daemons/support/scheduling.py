@@ -302,7 +302,9 @@ def large():
 
 def questions():
     spec = objects.RequestSpec.get_by_instance_uuid(admin, request(4096, 2).uuid)
-    question = jsonutils.dump_as_bytes({"server": spec.instance_uuid, "user": "user", "providers": ["cmp1"], "spec": spec.obj_to_primitive()})
+    question = jsonutils.dump_as_bytes(
+        {"server": spec.instance_uuid, "user": "user", "providers": ["cmp1"], "spec": spec.obj_to_primitive()}
+    )
     for _ in range(3):
         began = time.monotonic()
         with socket.socket(socket.AF_UNIX) as connection:
