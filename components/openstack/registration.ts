@@ -44,8 +44,11 @@ export class Registration extends pulumi.ComponentResource {
 
     const { cloud } = context;
     const options = apiOptions(this, context, "registration", identity);
-    const { dependsOn: _dependsOn, parent: _parent, provider: _provider, ...lifetime } = options;
-    this.lifetime = lifetime;
+    this.lifetime = Object.fromEntries(
+      Object.entries(options).filter(([key]) =>
+        ["deletedWith", "replacementTrigger"].includes(key),
+      ),
+    );
     const project = new openstack.identity.Project(
       "registration-project-service",
       { name: "service", description: "Accounts of the cloud's own services" },

@@ -26,7 +26,7 @@ export function checked(name: string, args: TeamArgs, roster: Roster): Settings 
     const placed = mistakes.map((each) => ({ ...each, place: `Team ${JSON.stringify(name)}` }));
     if (placed.length > 0) throw new ConfigError(cloud, placed);
   };
-  const { cloud: _cloud, ...given } = args;
+  const given = Object.fromEntries(Object.entries(args).filter(([key]) => key !== "cloud"));
   refuse([...placeMistakes(name, roster), ...pendingValues(given)]);
   const result = teamSchema.safeParse(
     {
