@@ -18,6 +18,9 @@ export const withAllPatches = (release: string) => ({
   physicalNetworks: [{ name: "external", tenantVlans: "200-299" }],
   services: ["barbican", "manila", "octavia"],
   octavia: { amphora: true },
+  capacity: { spareHosts: 1 },
+  secondSite: { address: "203.0.113.10" },
+  secrets: { "second-site": "0123456789abcdefghijklmnopqrstuvwxyz" },
   volumeBackends: [
     { name: "array", driver: "cinder.volume.drivers.pure.PureISCSIDriver" },
     { name: "lvm", driver: "cinder.volume.drivers.lvm.LVMVolumeDriver" },
