@@ -61,10 +61,14 @@ export function leaveTask(
     const kept = new Set(all(planned));
     return [...new Set(all(deployed))].filter((each) => !kept.has(each));
   };
+  // Their last changes reach the audit trail only through this host's database.
+  const apis = services
+    .flatMap(({ frontends = [] }) => frontends)
+    .flatMap(({ endpoint, unit }) => (endpoint && unit ? `${unit}.service` : []));
   return {
     service: "base",
     params: {
-      first: services.flatMap(({ departure }) => departure?.first ?? []),
+      first: [...apis, ...services.flatMap(({ departure }) => departure?.first ?? [])],
       units: stale(unitsOf).reverse(),
       files: stale(({ files = {} }) => Object.keys(files)),
     },

@@ -33,7 +33,7 @@ test.serial("two retire in one up, and the server on one of them runs on", async
     t.is(
       await site.on(
         host,
-        "ls -d /var/lib/mysql/keystone /etc/keystone/keystone.conf 2>/dev/null || true",
+        "ls -d /var/lib/mysql/keystone /etc/keystone/{keystone.conf,*-keys/*} 2>/dev/null || true",
       ),
       "",
     );

@@ -95,7 +95,9 @@ test.serial(
       documentsOn(now, "ctl5"),
     );
     const { files, first, units } = params as Record<"files" | "first" | "units", string[]>;
-    t.deepEqual(first, ["pacemaker.service", "corosync.service"]);
+    t.deepEqual(first.slice(-2), ["pacemaker.service", "corosync.service"]);
+    t.true(first.includes("keystone.service"));
+    for (const unit of first.slice(0, -2)) t.true(units.includes(unit), unit);
     for (const unit of [
       "rabbitmq-server.service",
       "nova-api.service",

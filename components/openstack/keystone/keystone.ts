@@ -111,6 +111,7 @@ export const keystone: Service = {
     },
   ],
   check,
+  departure: { there: "keystone/depart.sh" },
   needs: ["memcached"],
   stages: {
     configure: {
