@@ -1,4 +1,4 @@
-/// <reference lib="es2023" />
+/// <reference lib="es2024" />
 
 /** `openstack-ha/extend`: what a site's own steps, services and rules are made of (docs/extend.md). */
 

@@ -1,4 +1,4 @@
-/// <reference lib="es2023" />
+/// <reference lib="es2024" />
 
 /** What the package exports. components/main.js lists the values again, for Node. */
 
