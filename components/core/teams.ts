@@ -20,9 +20,11 @@ export interface DeployedTeam {
   readonly name: string;
   readonly project: { readonly id: string; readonly name: string };
   readonly subnet: { readonly cidr: string; readonly networkId: string } | undefined;
+  readonly routerId: string | undefined;
 }
 
 const PROJECT = "openstack:identity/project:Project";
+const ROUTER = "openstack:networking/router:Router";
 const SUBNET = "openstack:networking/subnet:Subnet";
 
 const KINDS: Readonly<Record<string, Kind>> = {
@@ -65,6 +67,7 @@ export function deployedTeams({ resources }: Pick<State, "resources">): Deployed
         name: nameOf(urn),
         project: { id: project.id, name: String(project.inputs?.name) },
         subnet: subnet && { cidr: String(subnet.cidr), networkId: String(subnet.networkId) },
+        routerId: part(ROUTER)?.id,
       };
     });
 }

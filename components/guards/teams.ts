@@ -15,13 +15,18 @@ type Resources = Pick<State, "resources">;
 interface Loss {
   readonly team: DeployedTeam;
   readonly of: "project" | "network";
+  /** Only the network's addresses change. */
+  readonly keepsRouter?: boolean;
 }
+
+type Port = Thing & Record<"device_id" | "device_owner" | "network_id", string>;
 
 function losses(state: Resources, planned: readonly PlannedTeam[]): Loss[] {
   return deployedTeams(state).flatMap((team): Loss[] => {
     const next = planned.find(({ name }) => name === team.name);
     if (!next) return [{ team, of: "project" }];
-    return team.subnet && team.subnet.cidr !== next.cidr ? [{ team, of: "network" }] : [];
+    if (!team.subnet || team.subnet.cidr === next.cidr) return [];
+    return [{ team, of: "network", keepsRouter: next.cidr !== undefined }];
   });
 }
 
@@ -105,7 +110,8 @@ export async function inUseRefusals(
   return (await Promise.all(asked)).flat();
 }
 
-async function inUse(api: OpenStack, { of, team: { project, subnet } }: Loss): Promise<string[]> {
+async function inUse(api: OpenStack, { keepsRouter, of, team }: Loss): Promise<string[]> {
+  const { project, routerId, subnet } = team;
   const owned = async (type: string, key: string): Promise<Thing[]> => {
     if (of === "network" || !api.offers(type)) return [];
     const path = `/${key}/detail?all_tenants=1&project_id=${project.id}`;
@@ -117,12 +123,15 @@ async function inUse(api: OpenStack, { of, team: { project, subnet } }: Loss): P
   ];
   if (data.length > 0 || !subnet) return data;
   // Neutron would refuse too, but only after the router and the users are gone.
-  const path = `/v2.0/ports?network_id=${subnet.networkId}`;
-  const ports = await api.get<(Thing & { device_owner: string })[]>("network", path, "ports");
-  return listed(
-    "port",
-    ports.filter((port) => !port.device_owner.startsWith("network:")),
+  const ports = (query: string): Promise<Port[]> =>
+    api.get("network", `/v2.0/ports?${query}`, "ports");
+  const isLink = (port: Port): boolean => port.device_owner.startsWith("network:router_interface");
+  const inside = (await ports(`network_id=${subnet.networkId}`)).filter((port) =>
+    isLink(port) ? port.device_id !== routerId : !port.device_owner.startsWith("network:"),
   );
+  const routed = routerId && !keepsRouter ? await ports(`device_id=${routerId}`) : [];
+  const toOthers = routed.filter((port) => isLink(port) && port.network_id !== subnet.networkId);
+  return listed("port", [...inside, ...toOthers]);
 }
 
 function listed(kind: string, things: readonly Thing[]): string[] {

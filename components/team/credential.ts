@@ -42,8 +42,15 @@ export function credential(scope: Scope, version: number): pulumi.Output<TeamCre
     name,
     // The former one exists until the end of `up`, and a name is allowed once.
     { name: `ci-${version}`, roles: ["member", "reader"], unrestricted: false },
-    // Keystone adds the roles that these imply, which would replace it at every `up`.
-    { ...options, provider, dependsOn: role, ignoreChanges: ["roles"] },
+    {
+      ...options,
+      provider,
+      dependsOn: role,
+      // The provider asks for the opposite for whatever has a name.
+      deleteBeforeReplace: false,
+      // Keystone adds the roles that these imply, which would replace it at every `up`.
+      ignoreChanges: ["roles"],
+    },
   );
   return pulumi.secret({ id, secret });
 }

@@ -25,6 +25,7 @@ const STATE = {
     team,
     part("openstack:identity/project:Project", "shop", { id: "p1", inputs: { name: "shop" } }),
     part("openstack:networking/subnet:Subnet", "shop", { inputs: { cidr: CIDR, networkId: "n1" } }),
+    part("openstack:networking/router:Router", "shop", { id: "r1" }),
     part("openstack:identity/user:User", "alice", {}),
   ],
 };
@@ -36,7 +37,12 @@ const SHOP: PlannedTeam = {
   accounts: [],
 };
 
-const ROUTER = { id: "r", device_owner: "network:router_interface" };
+const ROUTER = {
+  id: "r",
+  device_owner: "network:router_interface",
+  device_id: "r1",
+  network_id: "n1",
+};
 const OTHERS = { id: "s0", name: "other", tenant_id: "p2" };
 const WEB = { id: "s1", name: "web", tenant_id: "p1" };
 const unreachable = (): Promise<never> => Promise.reject(new Error("no answer. Fix: see"));
@@ -65,6 +71,22 @@ test(
   [],
   { ports: [ROUTER, { id: "x", name: "vip", device_owner: "" }] },
   /1 port \(vip\)/,
+);
+for (const link of [{ device_id: "r2" }, { network_id: "n2" }])
+  test(
+    `nor one with a link that a member has made: ${Object.keys(link).join()}`,
+    refusals,
+    [],
+    { ports: [ROUTER, { ...ROUTER, id: "x", ...link }] },
+    /1 port \(x\)/,
+  );
+test(
+  "a network's addresses can change while its router has others",
+  refusals,
+  [{ ...SHOP, cidr: "10.0.0.0/24" }],
+  {
+    ports: [ROUTER, { ...ROUTER, id: "x", network_id: "n2" }],
+  },
 );
 test(
   "another first argument is a removal",
