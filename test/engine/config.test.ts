@@ -16,6 +16,7 @@ const TYPED = edited(
   ["openstack-ha:region: RegionOne", "region: Paris\n  floor: 021"],
   ["name: ctl1", "name: ctl1.dc.example.org"],
   added("release: 2026.1"),
+  added("capacity: {spareHosts: 1}"),
   added("secretVersions: {ceph-mon: 2}"),
   added("config: {nova.conf: {z: {a: yes, b: 1.0}, a: {c: True}}}"),
 );

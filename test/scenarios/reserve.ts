@@ -16,7 +16,7 @@ test.serial("a member fills the cloud up to its reserve, and reads why it is ful
   for (const name of "abcdef") await boot(name);
   await t.throwsAsync(boot("refused"), { message: /The cloud is full.*after a failure/ });
   const why = await collect("./cloud", ["capacity", "--why", "my-refused"]);
-  t.regex(why.stdout, /no host takes it\n.*capacity\.spareHosts/);
+  t.regex(why.stdout, /no host takes it\n[^]*capacity\.spareHosts/);
   t.regex(await printed("capacity"), /third 0\b[^]*any one host, all servers fit\./);
 });
 
@@ -45,7 +45,8 @@ test.serial("balancing refills the host that has returned", async (t) => {
 test.serial("without a reserve, exactly the servers that it names stay down", async (t) => {
   t.is(await site.up({ "capacity.spareHosts": 0 }), 0);
   for (const name of "gh") await boot(name);
-  const victim = (await capacity()).losses.find(({ servers }) => servers === 3)!;
+  const mine = Map.groupBy(await placed(), ({ host }) => host);
+  const victim = (await capacity()).losses.find(({ name }) => mine.get(name)?.length === 3)!;
   const [first, ...others] = (await placed()).filter(({ host }) => host === victim.name);
   for (const { id } of others)
     await (

@@ -82,7 +82,7 @@ const FIXED_IN: Readonly<Record<string, readonly string[]>> = {
     "exporters-start stdin",
     // It loads the renewed certificates.
     "rabbitmq-configure stdin",
-    ...["base-configure", "base-secrets", "metrics-proxy-start"].map((step) => `${step} stdin`),
+    ...["base-configure", "metrics-proxy-start"].map((step) => `${step} stdin`),
   ],
 };
 
@@ -101,6 +101,8 @@ function fixedSteps(recording: string): string[] {
   return [
     ...stepsOf(...FIXED),
     probe,
+    // The password of the service capacity.
+    "base-secrets stdin",
     ...voting.map((step) => `${step} stdin`),
     ...(FIXED_IN[recording] ?? []),
   ]

@@ -46,7 +46,8 @@ export class Project implements SharedLab {
   hasCodeOf(commit: string): boolean {
     const installed = fs.readFileSync(this.notes.commit, "utf8");
     const product = ["cli", "components", "examples", "plan", "policy", "scripts", "package.json"];
-    return installed !== "" && !hasChanged(product, installed, commit);
+    // The scenario team runs that page's commands.
+    return installed !== "" && !hasChanged([...product, "docs/tenants.md"], installed, commit);
   }
 
   interrupt(signal: NodeJS.Signals): void {
