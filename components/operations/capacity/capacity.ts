@@ -65,7 +65,7 @@ export const capacity: Service = {
   ports: [],
   impacts: [
     {
-      files: [`${CODE}/*`, CONF, unitPath(UNIT)],
+      files: [`${CODE}/*`, CAPACITY, CONF, unitPath(UNIT)],
       how: "restarts",
       what: "the check of the reserve",
       turns: false,
@@ -79,13 +79,15 @@ export const capacity: Service = {
     start: {
       content: (target) => {
         const { cloud, host } = target;
-        const own = files(target);
         const trust = Object.entries(PYTHON_TRUST).map((pair) => pair.join("="));
+        const own = {
+          ...files(target),
+          [CAPACITY]: launcher("env", ...trust, `${CODE}/capacity.py`, CONF),
+        };
         return {
           ...withParams(check(cloud, host), { files: Object.keys(own), timers: TIMERS }),
           files: {
             ...own,
-            [CAPACITY]: launcher("env", ...trust, `${CODE}/capacity.py`, CONF),
             ...jobFiles(target, {
               name: "balance",
               description: "Even out the compute hosts, if capacity.balance is set",

@@ -15,6 +15,8 @@ const capacity = z
 
 export const options = {
   blocks: { capacity: capacity.prefault({}) },
+  // Each question opens one, and closes it.
+  connections: () => 0,
   secrets: {
     "capacity-db": {
       kind: "password",

@@ -1,6 +1,5 @@
 """Before the scheduler claims room for a new or resized server, it asks components/operations/capacity whether that leaves room for a failure."""
 
-import socket
 from typing import Any
 
 from after_import import after_import
@@ -15,10 +14,13 @@ class Session:
     """One request. The others wait until it ends."""
 
     def __init__(self) -> None:
-        self.connection: socket.socket | None = None
+        self.connection: Any = None
         self.is_broken = self.has_refused = False
 
     def allows(self, question: bytes) -> bool:
+        # Not before eventlet has patched it.
+        import socket
+
         if not self.connection:
             self.connection = socket.socket(socket.AF_UNIX)
             self.connection.settimeout(SECONDS)
