@@ -65,8 +65,10 @@ const CASES: Record<string, string[]> = {
   LogsNotShipped: noticed("logs"),
   BackupFails: noticed("backup"),
   CloudClosed: noticed("closed"),
+  NoRoomForFailure: noticed("reserve"),
   ServerBackupFails: noticed("server-backup"),
   ServerUnprotected: noticed("unprotected"),
+  SecondSiteIsLate: noticed("second-site"),
   CheckFails: ['openstack_ha_check_failed{service="nova",text="it"} _ 1'],
   ChecksStopped: [
     'up{job="openstack-ha-exporters"} 1',

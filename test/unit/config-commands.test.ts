@@ -24,7 +24,12 @@ test.serial("check prints the configuration and its warnings, and no secret", as
     BMC_PASSWORD,
   );
   // A file with a seed and without a release is of an older cloud.
-  const options = { ...optionsOf(EXAMPLE), release: "2025.1", secretVersions: { "ceph-mon": 2 } };
+  const options = {
+    ...optionsOf(EXAMPLE),
+    release: "2025.1",
+    capacity: { spareHosts: 0 },
+    secretVersions: { "ceph-mon": 2 },
+  };
   const configuration = configurationOf(parsedCloud(options, "dev"));
   const site = new Site(t, text);
   const { status, stdout, stderr } = await site.config("check");

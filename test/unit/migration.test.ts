@@ -69,11 +69,17 @@ test("each option that goes has a line, also in a block that is written as JSON"
     release: "2026.1",
   };
   t.deepEqual(migrated(given, false), {
-    options: { galera: { gcacheMiB: 256 }, release: "2026.1", security: { tls: "off" } },
+    options: {
+      capacity: { spareHosts: 0 },
+      galera: { gcacheMiB: 256 },
+      release: "2026.1",
+      security: { tls: "off" },
+    },
     lines: [
       "remove nova.debug. It has no effect without compute hosts",
       "remove galera.evs. The cloud gets timeouts that follow corosync.token",
       'set security.tls to "off", which the cloud has',
+      "set capacity.spareHosts to 0, which the cloud has",
     ],
     mistakes: [],
   });

@@ -285,7 +285,7 @@ const BROKEN: Readonly<Record<string, Broken>> = {
   "too little memory": {
     spoil: (f) => (f.hosts.ctl1!.memoryMiB = 2000),
     expect: [
-      ["ctl1", "memory", "hosts[0].roles", /2000 MiB, but needs 3210 for controller/],
+      ["ctl1", "memory", "hosts[0].roles", /2000 MiB, but needs 3240 for controller/],
       ["ctl1", "memory", "controllerSize", /expected 64 GiB of memory, got 2/],
     ],
   },

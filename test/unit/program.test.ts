@@ -597,7 +597,6 @@ const WITHOUT_EFFECT = [
   "networks.tunnel.vlan",
   "networks.storage.vlan",
   "networks.external.vlan",
-  "hosts[1].failureDomain",
   "secretVersions.libvirt-fence",
   "tls.acme.email",
   "secretVersions.openid-cookies",
@@ -783,6 +782,9 @@ test.serial(
       "ceph-client-verify-ctl*",
       "ceph-start-*",
       "ceph-verify-*",
+      // Their notice of Ceph's room to heal knows the storage hosts.
+      "housekeeping-configure-ctl*",
+      "housekeeping-start-ctl*",
       "lab-image-storage",
       "lab-machine",
     ]);

@@ -194,6 +194,7 @@ function storeOf(plan: Planned, host: string): Store {
 
 const SECRETS_OF_KINDS: readonly (readonly string[])[] = [
   [
+    "capacity-db",
     "ceph-admin",
     "ceph-cinder",
     "ceph-glance",

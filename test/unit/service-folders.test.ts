@@ -130,7 +130,7 @@ test("the services' memory adds up to what was measured for each role, and optio
   const roles = ["controller", "compute", "network", "storage"] as const;
   t.deepEqual(
     roles.map((role) => least(development.options, role)),
-    [2950, 1200, 400, 1000],
+    [2980, 1200, 400, 1000],
   );
   t.is(least(alone.options, "controller"), 1430);
   t.is(least({ ...development.options, services: ["heat"] }, "controller"), 3350);

@@ -1132,6 +1132,8 @@ async function bringRunner(
   r.program("dpkg-query", programs.dpkgQuery);
   r.program("apt-get", programs.aptGet);
   const child = spawn("sh", ["-s"], { env: { PATH: `${r.at("bin")}:${process.env.PATH}` } });
+  // A script that fails leaves its rest unread.
+  child.stdin.on("error", () => undefined);
   child.stdin.end(runnerScript().replaceAll("/usr/local", r.at("host/local")));
   return finish(child);
 }

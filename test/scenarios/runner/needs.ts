@@ -19,9 +19,12 @@ export const addedHost = (name: AddedHost): Host => ({ name, ...ADDED_HOSTS[name
 
 const ROOMS: Options = { ctl1: "east", ctl2: "east", ctl3: "west" };
 
+const hasWitness = (hosts: readonly Host[]): boolean =>
+  hosts.some(({ name }) => name === "witness");
+
 /** With the witness, the first three are in two rooms. They keep their zone, because they may have servers. */
 export const inRooms = (hosts: readonly Host[]): readonly Host[] =>
-  hosts.some(({ name }) => name === "witness")
+  hasWitness(hosts)
     ? hosts.map((host) =>
         host.name in ROOMS
           ? { ...host, availabilityZone: "nova", failureDomain: ROOMS[host.name] }
@@ -105,6 +108,13 @@ const isSame = (a: Options, b: Options): boolean => isDeepStrictEqual(plain(a), 
 /** The options of each `up` on the way. None if the lab has them. */
 export function way(now: Options, wanted: Options): Options[] {
   if (isSame(now, wanted)) return [];
+  // No host changes its zone while the witness comes or goes.
+  if (hasWitness(hostsIn(now)) !== hasWitness(hostsIn(wanted))) {
+    const other = hasWitness(hostsIn(now)) ? wanted : now;
+    const hosts = hostsIn(other).map((host) => withOption(host, "availabilityZone", undefined));
+    const between = { ...other, hosts };
+    if (!isSame(between, other)) return [...way(now, between), ...way(between, wanted)];
+  }
   const lacks = (options: Options) => (host: Host) =>
     hostsIn(options).every(({ name }) => name !== host.name);
   const [leaving, joining] = [
