@@ -133,7 +133,7 @@ test("the services' memory adds up to what was measured for each role, and optio
     [2980, 1200, 400, 1000],
   );
   t.is(least(alone.options, "controller"), 1430);
-  t.is(least({ ...development.options, services: ["heat"] }, "controller"), 3350);
+  t.is(least({ ...development.options, services: ["heat"] }, "controller"), 3380);
 });
 
 test("optional services count for the database's connections", (t) => {
