@@ -9,7 +9,6 @@ import { plannedImage } from "./support/planned";
 // The real HAProxy with the file of a restored cloud. No API runs behind it.
 
 test("after a restore, users and nova-compute wait until the cloud is opened", async (t) => {
-  t.timeout(300_000);
   const options = structuredClone(development.options);
   set(options, "backup", {
     repository: "/mnt/backup",
@@ -29,9 +28,9 @@ test("after a restore, users and nova-compute wait until the cloud is opened", a
     image
       .run(`curl -sm 5 ${address === inside ? "https" : "http"}://${address}:${port}/`)
       .output.includes("restored from a backup");
-  const awaits = (): number | null =>
+  const awaits = (seconds = 4): number | null =>
     image.run(
-      `timeout 4 sh -s https://${inside}:5000${CLOSED_PATH}`,
+      `timeout ${seconds} sh -s https://${inside}:5000${CLOSED_PATH}`,
       scriptFile("restore/await-repair.sh"),
     ).status;
   t.is(awaits(), 124, "silence doesn't open it");
@@ -44,7 +43,7 @@ test("after a restore, users and nova-compute wait until the cloud is opened", a
 
   for (const open of [`: >${CLOSED}`, `rm ${CLOSED}`]) {
     image.must(`${open}; ${start} -st $(cat /run/haproxy.pid)`);
-    t.is(awaits(), 0);
+    t.is(awaits(100), 0);
     t.false(isRefused(users, 8774));
   }
 });

@@ -24,7 +24,6 @@ const stories = (accepted: number, refused: number) => ({
 });
 
 test("failed logins stop their client, and not the others at its address", async (t) => {
-  t.timeout(300_000);
   const image = await plannedImage(await newCloud(), "ctl1");
   t.teardown(() => {
     image.close();

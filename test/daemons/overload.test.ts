@@ -8,7 +8,6 @@ import { plannedImage, secretOf } from "./support/planned";
 // The real HAProxy with its rendered file, before three servers that have two workers each.
 
 test("a burst waits, an overload is refused at once, and a client that left causes no work", async (t) => {
-  t.timeout(300_000);
   const plan = await planOf(development.options);
   const image = await plannedImage(plan, "ctl1");
   t.teardown(() => {

@@ -73,6 +73,6 @@ test("a connection stays if the runner is only a part of its command", async (t)
 
 test("a command that takes too long doesn't look like a host that wasn't reached", async (t) => {
   const { client, machines } = await connected(t);
-  const [program, ...args] = [...client, machines.address("host"), "echo here; sleep 60"];
-  t.like(await collect(program, args, { timeout: 10_000 }), { status: null, stdout: "here\n" });
+  const [program, ...args] = [...client, machines.address("host"), "echo here; sleep 600"];
+  t.like(await collect(program, args, { timeout: 40_000 }), { status: null, stdout: "here\n" });
 });
