@@ -1,7 +1,7 @@
 """Moves for the same evenness on seeded random loads: those of `./cloud balance`, and those of a plain greedy rule.
 
-The rule moves the largest server from the busiest to the idlest host that doesn't make that one the busier. Unevenness is the standard deviation
-of the hosts' loads.
+The rule moves the largest server from the busiest to the idlest host that doesn't make that one the busier. Unevenness is the
+standard deviation of the hosts' loads.
 """
 
 import importlib.util

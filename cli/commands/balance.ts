@@ -55,7 +55,10 @@ export async function run(stack: Stack, { apply, json, yes }: Options): Promise<
   const { moves, waitsFor } = plan;
   console.log(json ? JSON.stringify(plan, null, 2) : planLines(plan).join("\n"));
   if (moves.length === 0) return;
-  if (!apply) return console.error("To make these moves, add --apply.");
+  if (!apply) {
+    console.error("To make these moves, add --apply.");
+    return;
+  }
   if (waitsFor)
     throw new Problem(printable(`nothing moves while ${waitsFor}. Fix: try again later`));
   if (yes ?? (await confirm(`Migrate ${plural(moves.length, "server")} live, one at a time?`)))

@@ -125,7 +125,7 @@ function wrapped(items: readonly string[]): string[] {
   const lines: string[] = [];
   for (const item of items)
     if (lines.length > 0 && lines.at(-1)!.length + item.length < WIDTH)
-      lines[lines.length - 1] += `   ${item}`;
+      lines.push(`${lines.pop()!}   ${item}`);
     else lines.push(`  ${item}`);
   return lines;
 }

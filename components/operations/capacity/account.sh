@@ -4,7 +4,7 @@
 reader_ready() {
   local grants
   grants=$(printf "GRANT SELECT ON %s TO capacity@'%%';" {nova,nova_api,nova_cell0,placement}.\* keystone.{local_user,project,project_tag})
-  has_passwords capacity capacity-db placement && [[ $(sql "SHOW GRANTS FOR capacity@'%'" | grep -c '^GRANT SELECT') == 7 ]] ||
+  { has_passwords capacity capacity-db placement && [[ $(sql "SHOW GRANTS FOR capacity@'%'" | grep -c '^GRANT SELECT') == 7 ]]; } ||
     change "account capacity" retry_transient_sql sql \
       "CREATE USER IF NOT EXISTS capacity@'%'; ALTER USER capacity@'%' IDENTIFIED $(passwords capacity-db); $grants"
 }

@@ -21,7 +21,7 @@ const NAME = "capacity";
 const UNIT = `openstack-ha-${NAME}`;
 const CODE = `/usr/local/lib/openstack-ha/${NAME}`;
 const CONF = `/etc/openstack-ha/${NAME}.json`;
-const MODULES = "balance failures model mover records report reserve specs".split(" ");
+const MODULES = "balance failures model mover report reserve specs tables".split(" ");
 const TIMERS = timersOf("balance");
 
 /** `up` renews the first while it runs. A balancing holds the second. */

@@ -1,4 +1,4 @@
-"""Before the scheduler claims room for a new or resized server, it asks components/operations/capacity whether that leaves room for a failure."""
+"""Before the scheduler claims room for a new or resized server, it asks the service capacity whether that leaves room for a failure."""
 
 from typing import Any
 
@@ -7,7 +7,10 @@ from after_import import after_import
 SOCKET = "/run/openstack-ha-capacity/socket"
 # Without a sign for so long, it hangs. Chosen.
 SECONDS = 120
-REFUSED = "The cloud is full. Its last room is kept for restarting servers after a failure. Choose a smaller flavor, delete a server, or ask your operator."
+REFUSED = (
+    "The cloud is full. Its last room is kept for restarting servers after a failure. "
+    "Choose a smaller flavor, delete a server, or ask your operator."
+)
 
 
 class Session:

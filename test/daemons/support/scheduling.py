@@ -19,12 +19,12 @@ import uuid
 from contextlib import suppress
 
 os.environ["OS_NOVA_DISABLE_EVENTLET_PATCHING"] = "true"
-from nova import monkey_patch  # noqa: E402
+from nova import monkey_patch
 
 with suppress(TypeError):
     monkey_patch.patch(backend="threading")
 
-from nova import config, context, exception, objects  # noqa: E402
+from nova import config, context, exception, objects
 
 objects.register_all()
 
@@ -36,8 +36,8 @@ from oslo_serialization import jsonutils  # noqa: E402
 from oslo_utils import timeutils  # noqa: E402
 
 sys.path.insert(0, "/usr/local/lib/openstack-ha/capacity")
-import records  # noqa: E402
 import report as explaining  # noqa: E402
+import tables  # noqa: E402
 
 config.parse_args([""], default_config_files=["/etc/nova/nova.conf"])
 admin = context.get_admin_context()
@@ -197,7 +197,7 @@ def agree():
         {"hw:cpu_policy": "dedicated", "hw:numa_nodes": "2"},
         {"hw:cpu_policy": "dedicated", "hw:mem_page_size": "large"},
     ]
-    scheduler, reader, differences, counts = new_scheduler(), records.Records(CONFIG), [], {"placed": 0, "refused": 0}
+    scheduler, reader, differences, counts = new_scheduler(), tables.Records(CONFIG), [], {"placed": 0, "refused": 0}
     offered = []
     sort = scheduler._get_sorted_hosts
     scheduler._get_sorted_hosts = lambda *args: offered.extend(found := sort(*args)) or found

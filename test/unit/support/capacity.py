@@ -9,11 +9,11 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).parents[3] / "components/operations/capacity/job"))
 
-import balance
-import failures
-import report
-import specs
-from model import Cloud, Group, Host, Rules, Server
+import balance  # noqa: E402
+import failures  # noqa: E402
+import report  # noqa: E402
+import specs  # noqa: E402
+from model import Cloud, Group, Host, Rules, Server  # noqa: E402
 
 CONFIG = {"spare_hosts": 1, "rooms": [], "domains": {}, "aliases": {"gpu": "10de:1"}, "matches_properties": False}
 

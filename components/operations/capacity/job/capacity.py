@@ -25,8 +25,8 @@ import pymysql
 import report
 import reserve
 from model import Cloud
-from records import Records
 from specs import Json
+from tables import Records
 
 
 def restart(cloud: Cloud, lost: list[str]) -> dict[str, str]:

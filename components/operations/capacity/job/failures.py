@@ -84,12 +84,12 @@ def plan(cloud: Cloud, lost: Loss, servers: Sequence[Server]) -> Plan:
         (lambda server: (rank(server), by_memory(server)), True),
         (lambda server: (rank(server), -by_memory(server)[0], server.id), True),
     ]
-    tried = []
+    attempts = []
     for key, tight in ways:
-        tried.append(Plan(cloud, lost, sorted(servers, key=key, reverse=True), tight))
-        if not tried[-1].short:
-            return tried[-1]
-    return min(tried, key=lambda each: sorted(map(rank, each.short), reverse=True))
+        attempts.append(Plan(cloud, lost, sorted(servers, key=key, reverse=True), tight))
+        if not attempts[-1].short:
+            return attempts[-1]
+    return min(attempts, key=lambda each: sorted(map(rank, each.short), reverse=True))
 
 
 def restart(cloud: Cloud, lost: Loss) -> Plan:

@@ -135,11 +135,11 @@ def lacking(host: Host, free: Amounts, server: Server) -> str | None:
 
 def in_node(host: Host, free: Amounts, node: int, cell: Cell) -> Amounts | None:
     small, *large = host.nodes[node]
-    sizes = {"small": [small], "large": large[::-1], "any": [*large[::-1], small]}.get(str(cell.pages)) or [cell.pages]
+    sizes = {"small": [small], "large": large[::-1], "any": [*large[::-1], small]}
     pinned = f"{NUMA} {node} pinned"
-    for size in sizes:
+    for size in [cell.pages] if isinstance(cell.pages, int) else sizes.get(cell.pages, []):
         pages = f"{NUMA} {node} {size}"
-        if isinstance(size, int) and 1024 * cell.memory % size == 0 and cell.memory <= free.get(pages, 0):
+        if 1024 * cell.memory % size == 0 and cell.memory <= free.get(pages, 0):
             return {pages: cell.memory, pinned: cell.pinned} if cell.pinned <= free.get(pinned, 0) else None
     return None
 

@@ -13,8 +13,8 @@ from urllib.request import urlopen
 import balance
 import failures
 from model import Cloud
-from records import Records
 from specs import Json
+from tables import Records
 
 REST_SECONDS = 3600
 # Proxmox's: a short peak moves nothing.

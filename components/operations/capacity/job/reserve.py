@@ -1,7 +1,7 @@
 """Tells Nova's scheduler whether a server may go to a host (scripts/lib/patches/nova_reserve.py).
 
-A connection is one request of a user. Each line asks for one server and host, and is answered by y or n, or a dot while it waits. The connection has a lock of all
-controllers until the scheduler has made its claims, so that two requests can't count on the same room.
+A connection is one request of a user. Each line asks for one server and host, and is answered by y or n, or a dot while it waits.
+The connection has a lock of all controllers until the scheduler has made its claims, so that two requests can't count on the same room.
 """
 
 import json
@@ -14,8 +14,8 @@ from typing import Any
 import failures
 import specs
 from model import Cloud
-from records import Records
 from specs import Json, Request
+from tables import Records
 
 # Nova's conductor waits half an hour for the scheduler.
 LOCK_SECONDS = 900

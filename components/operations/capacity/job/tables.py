@@ -19,12 +19,14 @@ FOR_A_WHILE = ("openstack-ha: ", "AUTO: ")
 HOSTS = """SELECT node.uuid, service.host, service.disabled, service.disabled_reason,
     service.forced_down OR COALESCE(service.last_seen_up, service.created_at) < UTC_TIMESTAMP() - INTERVAL %s SECOND,
     node.numa_topology, node.pci_stats
-  FROM nova.compute_nodes node JOIN nova.services service USING (host) WHERE node.deleted = 0 AND service.deleted = 0 AND topic = 'compute'"""
+  FROM nova.compute_nodes node JOIN nova.services service USING (host)
+  WHERE node.deleted = 0 AND service.deleted = 0 AND topic = 'compute'"""
 OFFERS = """SELECT root.uuid, class.name, (total - reserved) * allocation_ratio, max_unit, total - reserved FROM placement.inventories
   JOIN placement.resource_providers provider ON provider.id = resource_provider_id
   JOIN placement.resource_providers root ON root.id = provider.root_provider_id
   JOIN placement.resource_classes class ON class.id = resource_class_id"""
-TRAITS = """SELECT root.uuid, GROUP_CONCAT(traits.name) FROM placement.resource_provider_traits JOIN placement.traits ON traits.id = trait_id
+TRAITS = """SELECT root.uuid, GROUP_CONCAT(traits.name) FROM placement.resource_provider_traits
+  JOIN placement.traits ON traits.id = trait_id
   JOIN placement.resource_providers provider ON provider.id = resource_provider_id
   JOIN placement.resource_providers root ON root.id = provider.root_provider_id GROUP BY root.uuid"""
 AGGREGATES = "SELECT host, `key`, value FROM nova_api.aggregate_hosts JOIN nova_api.aggregate_metadata USING (aggregate_id)"
@@ -153,11 +155,11 @@ class Records:
             wishes[id][key] = value
         places = defaultdict[str, list[tuple[bool, str, Amounts]]](list)
         for consumer, provider, text in self.rows(ALLOCATIONS):
-            amounts = defaultdict[str, float](int)
+            claimed = defaultdict[str, float](int)
             for name, _, used in (each.partition("=") for each in text.split(",")):
-                amounts[name] += int(used)
+                claimed[name] += int(used)
             if provider in hosts:
-                places[moves.get(consumer, consumer)].append((consumer in moves, provider, amounts))
+                places[moves.get(consumer, consumer)].append((consumer in moves, provider, claimed))
         for id in self.requests.keys() - places.keys():
             del self.requests[id]
         self.fetch({id: rows[id][-1] if id in rows else None for id in places})
