@@ -18,10 +18,10 @@ import time
 import uuid
 from contextlib import suppress
 
-os.environ["OS_NOVA_DISABLE_EVENTLET_PATCHING"] = "true"
 from nova import monkey_patch
 
-with suppress(TypeError):
+# 2025.1 has no such function. It needs eventlet, which that import has loaded.
+with suppress(AttributeError):
     monkey_patch.patch(backend="threading")
 
 from nova import config, context, exception, objects
