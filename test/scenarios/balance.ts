@@ -41,5 +41,5 @@ test.serial("the hosts even out, a group stays together, and then nothing moves"
   const before = await migrations();
   await sleep(20 * 60_000);
   t.is(await migrations(), before);
-  t.regex(await printed("status"), /has moved \d+ servers/);
+  t.regex(await printed("status"), /has moved 2 servers/);
 });
